@@ -70,6 +70,7 @@ std::shared_ptr<T> within(const std::shared_ptr<Object>& cluster, std::string su
 }
 
 void identify(const std::shared_ptr<Object>& object, std::string uid) { object->set_uid(std::move(uid)); }
+void note_docker(const std::shared_ptr<Object>& pod) { pod->set_runs_on_docker(); }
 
 void renew_with(const std::shared_ptr<Object>& cluster, Callback<bool> renew) {
   cluster->connection()->renew_with(std::move(renew));
@@ -233,6 +234,7 @@ void declare(Module& module) {
       .observe("manifest", manifest, {{"content"}, {"shown"}, {"name"}}, "The body of a change", Hidden{}, nothing)
       .observe("identify", identify, {{"object"}, {"uid"}}, "Which object of its name a handle is for", Hidden{},
                nothing)
+      .observe("note_docker", note_docker, {{"pod"}}, "The node runs this pod with Docker", Hidden{}, nothing)
       .observe("renew_with", renew_with, {{"cluster"}, {"renew"}}, "How requests without Lua get valid credentials",
                Hidden{}, nothing)
       .observe("use_token", use_token, {{"cluster"}, {"token"}}, "The token of further requests", Hidden{}, nothing)

@@ -28,6 +28,9 @@ class Object {
   /// Which object of that name is meant: the server takes changes of no other one. Empty: whoever has the name.
   [[nodiscard]] const std::string& uid() const { return uid_; }
   void set_uid(std::string uid) { uid_ = std::move(uid); }
+  /// For a pod: its node runs it with Docker, which may drop the end of a program's output.
+  [[nodiscard]] bool runs_on_docker() const { return runs_on_docker_; }
+  void set_runs_on_docker() { runs_on_docker_ = true; }
   [[nodiscard]] const std::shared_ptr<Connection>& connection() const { return connection_; }
   [[nodiscard]] const std::optional<Duration>& default_timeout() const { return connection_->default_timeout(); }
   [[nodiscard]] ListParts& list_parts() { return list_parts_; }
@@ -37,6 +40,7 @@ class Object {
   std::string subject_;
   std::string path_;
   std::string uid_;
+  bool runs_on_docker_ = false;
   ListParts list_parts_;
 };
 

@@ -3,8 +3,10 @@
 #include <algorithm>
 #include <array>
 #include <charconv>
+#include <format>
 #include <utility>
 
+#include "bindings/common/end_mark.hpp"
 #include "bindings/common/last_output.hpp"
 #include "bindings/common/refusal_to_start.hpp"
 #include "bindings/common/stdout_file.hpp"
@@ -64,7 +66,7 @@ bool never_began(std::string_view words) {
   return std::any_of(kSigns.begin(), kSigns.end(), [words](std::string_view sign) { return words.contains(sign); });
 }
 
-/// Servers before 1.30 cannot end the stdin of a program, so `head` does. A second `head` reads what the program has
+/// The protocol v4 cannot end the stdin of a program, so `head` does. A second `head` reads what the program has
 /// left: containerd does not tell of the end while input is unread.
 std::vector<std::string> with_input_of(std::size_t size, std::vector<std::string> argv) {
   const auto head = "head -c " + std::to_string(size);
@@ -74,14 +76,20 @@ std::vector<std::string> with_input_of(std::size_t size, std::vector<std::string
   return all;
 }
 
-std::string target_of(const Object& pod, const Command& command, const ProgramOptions& options) {
+std::string target_of(const Object& pod, const Command& command, const ProgramOptions& options,
+                      const std::optional<std::string>& mark) {
   const auto size = net::reveal(options.input).size();
   std::string target = pod.path() + "/exec?stdout=true&stderr=true";
   if (options.container) target += "&container=" + net::percent_encoded(*options.container);
   if (size > 0) target += "&stdin=true";
-  for (const auto& word : size > 0 ? with_input_of(size, command.argv) : command.argv) {
-    target += "&command=" + net::percent_encoded(word);
+  auto argv = size > 0 ? with_input_of(size, command.argv) : command.argv;
+  if (mark) {
+    const auto marked = place::between_marks(argv, *mark);
+    argv = {"env"};
+    for (const auto& [name, value] : marked.env) argv.push_back(std::format("{}={}", name, value));
+    argv.insert(argv.end(), marked.argv.begin(), marked.argv.end());
   }
+  for (const auto& word : argv) target += "&command=" + net::percent_encoded(word);
   return target;
 }
 
@@ -124,7 +132,7 @@ class Output {
 class Run {
  public:
   Run(Call& call, std::shared_ptr<Object> pod, const Command& command, const ProgramOptions& options,
-      place::StdoutFile* file)
+      place::StdoutFile* file, bool has_marks)
       : call_(call),
         pod_(std::move(pod)),
         command_(command),
@@ -132,9 +140,12 @@ class Run {
         file_(file),
         output_("stdout", options, file),
         errors_("stderr", options, nullptr),
-        last_line_(call, options.shows_last_line) {}
+        last_line_(call, options.shows_last_line) {
+    if (has_marks) marks_.emplace(mark_.emplace(place::new_mark()), false);
+  }
 
-  Awaitable<ProgramResult> run() {
+  /// nullopt: the shell that writes the marks has not started the program.
+  Awaitable<std::optional<ProgramResult>> run() {
     const auto socket = co_await open();
     const auto began = Clock::now();
     const auto reaction = net::close_on_stop(call_, socket->stream());
@@ -144,11 +155,13 @@ class Run {
     std::string status;
     try {
       status = co_await converse(*socket);
+      socket->close();
+      if (was_refused(status)) co_return std::nullopt;
+      co_await finish();
     } catch (const Error&) {
       if (!call_.stop().stopped()) throw;
       throw stopped_error(Clock::now() - began);
     }
-    socket->close();
     ProgramResult result;
     result.duration = Clock::now() - began;
     result.output_dropped = output_.tail().dropped();
@@ -164,7 +177,7 @@ class Run {
 
   /// A node refuses a container that does not run with a server error, which by itself leaves a change in doubt.
   Awaitable<std::shared_ptr<net::WebSocket>> open() {
-    Request request{.target = target_of(*pod_, command_, options_), .changes = true, .lasts = true};
+    Request request{.target = target_of(*pod_, command_, options_, mark_), .changes = true, .lasts = true};
     try {
       auto socket = co_await pod_->connection()->open_socket(call_, std::move(request), kExecProtocols);
       co_return socket;
@@ -184,21 +197,41 @@ class Run {
       if (message->empty()) continue;
       const auto channel = static_cast<Channel>(message->front());
       const auto text = std::string_view(*message).substr(1);
-      if (channel == Channel::output) output_.feed(text, static_cast<bool>(options_.on_line));
-      if (channel == Channel::errors) errors_.feed(text, static_cast<bool>(options_.on_line));
-      const bool is_shown = channel == Channel::errors || (channel == Channel::output && file_ == nullptr);
-      if (is_shown) last_line_.feed(text, channel == Channel::errors);
-      if (file_ != nullptr && file_->is_full()) co_await file_->write(call_);
-      const bool is_over = channel == Channel::status && !text.empty();
-      if (options_.on_line) {
-        if (is_over) output_.finish();
-        if (is_over) errors_.finish();
-        co_await output_.hand_out(call_, options_.on_line);
-        co_await errors_.hand_out(call_, options_.on_line);
-      }
-      if (call_.stop().stopped()) throw Error("cancelled", "stopped while it ran").maybe_applied();
-      if (is_over) co_return std::string(text);
+      if (channel == Channel::status && !text.empty()) co_return std::string(text);
+      if (channel != Channel::output && channel != Channel::errors) continue;
+      const bool is_stderr = channel == Channel::errors;
+      keep(is_stderr, marks_ ? std::string_view(marks_->feed(is_stderr, text)) : text);
+      co_await hand_out();
     }
+  }
+
+  void keep(bool is_stderr, std::string_view text) {
+    (is_stderr ? errors_ : output_).feed(text, static_cast<bool>(options_.on_line));
+    if (is_stderr || file_ == nullptr) last_line_.feed(text, is_stderr);
+  }
+
+  Awaitable<void> hand_out() {
+    if (file_ != nullptr && file_->is_full()) co_await file_->write(call_);
+    if (options_.on_line) {
+      co_await output_.hand_out(call_, options_.on_line);
+      co_await errors_.hand_out(call_, options_.on_line);
+    }
+    if (call_.stop().stopped()) throw Error("cancelled", "stopped while it ran").maybe_applied();
+  }
+
+  Awaitable<void> finish() {
+    for (const bool is_stderr : {false, true}) {
+      if (marks_) keep(is_stderr, marks_->finish(is_stderr));
+      (is_stderr ? errors_ : output_).finish();
+    }
+    co_await hand_out();
+  }
+
+  [[nodiscard]] bool was_refused(const std::string& status) const {
+    if (!marks_ || marks_->has_begun()) return false;
+    const auto said = read_end(status);
+    const auto code = exit_code_of(said);
+    return code ? marks_->was_refused(*code) : never_began(said.message);
   }
 
   Awaitable<std::optional<std::string>> receive(net::WebSocket& socket) {
@@ -261,7 +294,9 @@ class Run {
       throw cannot_start(beginning).maybe_applied(!names_program);
     }
     result.exit_code = *code;
-    if (accepts(options_.accept, *code)) return;
+    const bool is_accepted = accepts(options_.accept, *code);
+    if (is_accepted && (!marks_ || marks_->is_complete())) return;
+    if (is_accepted) throw lost("its output was cut");
     throw Error("k8s.exit", shown(command_) + " ended with exit code " + std::to_string(*code) +
                                 place::last_output(command_, result))
         .on(cluster())
@@ -276,6 +311,8 @@ class Run {
   Output output_;
   Output errors_;
   LastLine last_line_;
+  std::optional<std::string> mark_;
+  std::optional<place::MarkedOutput> marks_;
 };
 
 }  // namespace
@@ -288,10 +325,14 @@ Awaitable<ProgramResult> run_program(Call& call, std::shared_ptr<Object> pod, Co
   check_program(command, options);
   std::shared_ptr<place::StdoutFile> file;
   if (options.stdout_file) file = co_await place::StdoutFile::open(call, *options.stdout_file);
-  Run run(call, std::move(pod), command, options, file.get());
-  auto result = co_await run.run();
+  std::optional<ProgramResult> result;
+  // Other runtimes send the status only after all output.
+  for (bool has_marks = pod->runs_on_docker(); !result; has_marks = false) {
+    Run run(call, pod, command, options, file.get(), has_marks);
+    result = co_await run.run();
+  }
   if (file) co_await file->put_in_place(call, false);
-  co_return result;
+  co_return std::move(*result);
 }
 
 }  // namespace opshost::k8s

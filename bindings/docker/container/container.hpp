@@ -83,6 +83,8 @@ class Container : public std::enable_shared_from_this<Container> {
   Awaitable<std::string> act(Call& call, std::string action, std::string body = {});
   /// Its path in the API: "/containers/<id>".
   [[nodiscard]] std::string path() const;
+  /// From now on, `run` starts programs directly.
+  void set_lacks_shell() { lacks_shell_ = true; }
 
  private:
   /// The error for a 404 to a change.
@@ -94,6 +96,7 @@ class Container : public std::enable_shared_from_this<Container> {
   std::shared_ptr<Connection> engine_;
   std::string id_;
   std::string name_;
+  bool lacks_shell_ = false;
 };
 
 /// The container with this name or id. Throws docker.not_found with similar names, docker.ambiguous.

@@ -1,8 +1,5 @@
 #include "bindings/docker/exec/exec.hpp"
 
-#include <array>
-#include <deque>
-#include <random>
 #include <utility>
 
 #include "bindings/common/last_output.hpp"
@@ -10,19 +7,18 @@
 #include "bindings/common/stdout_file.hpp"
 #include "bindings/docker/errors.hpp"
 #include "bindings/docker/exec/ending.hpp"
-#include "bindings/docker/exec/multiplex.hpp"
+#include "bindings/docker/exec/late_output.hpp"
+#include "bindings/docker/exec/outputs.hpp"
 #include "bindings/docker/exec/request.hpp"
 #include "bindings/docker/exec/tracked.hpp"
 #include "bindings/docker/short_id.hpp"
 #include "bindings/net/failure.hpp"
 #include "host/runtime/base/shown_detail.hpp"
-#include "host/runtime/base/text/output.hpp"
 #include "host/runtime/base/text/output_text.hpp"
 #include "host/runtime/base/text/text.hpp"
 #include "host/runtime/base/text/utf8.hpp"
 #include "host/runtime/declare/value_of.hpp"
 #include "host/runtime/fiber/event.hpp"
-#include "host/runtime/fiber/last_line.hpp"
 
 namespace opshost::docker {
 
@@ -30,9 +26,9 @@ namespace {
 
 using namespace std::chrono_literals;
 
-constexpr std::size_t kBeginning = 1000;
 /// Limit for the wait between the last byte of output and the exit code.
 constexpr Duration kExitCodeTakes = 10s;
+constexpr std::int64_t kKilled = 137;
 constexpr Duration kFirstPause = 2ms;
 constexpr Duration kLongestPause = 100ms;
 /// Ctrl-D, which a terminal takes for the end of input. The first one ends an unfinished line, the second one the
@@ -40,17 +36,6 @@ constexpr Duration kLongestPause = 100ms;
 constexpr std::string_view kEndOfInput = "\x04\x04";
 
 bool has_nul(std::string_view text) { return text.contains('\0'); }
-
-std::string new_mark() {
-  std::random_device random;
-  std::string mark;
-  for (int i = 0; i < 4; ++i) {
-    std::array<char, 9> digits{};
-    std::snprintf(digits.data(), digits.size(), "%08x", random());
-    mark += digits.data();
-  }
-  return mark;
-}
 
 /// The error code for the engine's reason why it did not start a program.
 const char* code_of_refusal(std::string_view reason) {
@@ -60,74 +45,10 @@ const char* code_of_refusal(std::string_view reason) {
   return "docker.invalid";
 }
 
-/// Collects the output of a run.
-class Outputs {
- public:
-  Outputs(const Call& call, const RunOptions& options)
-      : on_line_(options.on_line),
-        file_(options.opened_file.get()),
-        demultiplexer_(options.pty),
-        outputs_{Kept(options), Kept(options)},
-        last_line_(call, options.shows_last_line) {}
-
-  void feed(std::string_view bytes) {
-    demultiplexer_.feed(bytes, [this](Output output, std::string_view piece) {
-      Kept& kept = output == Output::standard ? this->output() : errors();
-      if (file_ != nullptr && output == Output::standard) {
-        file_->feed(piece);
-      } else {
-        kept.tail.feed(piece);
-        last_line_.feed(piece, output == Output::errors);
-      }
-      kept.beginning.append(piece.substr(0, kBeginning - std::min(kBeginning, kept.beginning.size())));
-      if (!on_line_) return;
-      kept.lines.feed(piece);
-      take_lines(output);
-    });
-  }
-  /// False: the stream ended in the middle of a piece.
-  [[nodiscard]] bool is_whole() const { return demultiplexer_.at_boundary(); }
-  void end() {
-    for (const auto output : {Output::standard, Output::errors}) {
-      (output == Output::standard ? this->output() : errors()).lines.finish();
-      take_lines(output);
-    }
-  }
-  Awaitable<void> hand_out_lines(Call& call) {
-    while (!ready_.empty() && !call.stop().stopped()) {
-      auto [output, text] = std::move(ready_.front());
-      ready_.pop_front();
-      co_await on_line_(call, std::move(text), output == Output::standard ? "stdout" : "stderr");
-    }
-  }
-  struct Kept {
-    explicit Kept(const RunOptions& options) : tail(static_cast<std::size_t>(options.max_output.bytes)) {}
-    TailBuffer tail;
-    std::string beginning;  ///< start of the output, where the engine reports a missing program
-    LineSplitter lines;
-  };
-  Kept& output() { return outputs_[0]; }
-  Kept& errors() { return outputs_[1]; }
-
- private:
-  void take_lines(Output output) {
-    LineSplitter& lines = (output == Output::standard ? this->output() : errors()).lines;
-    while (auto text = lines.next()) ready_.emplace_back(output, std::move(*text));
-  }
-
-  const Callback<std::string, std::string>& on_line_;
-  place::StdoutFile* file_;
-  Demultiplexer demultiplexer_;
-  std::array<Kept, 2> outputs_;
-  LastLine last_line_;
-  std::deque<std::pair<Output, std::string>> ready_;  ///< lines in the order they arrived
-};
-
-/// With a terminal the engine treats the end of our input as the end of the whole connection.
-Awaitable<void> send_input(std::shared_ptr<net::HttpConnection> connection, std::string input, bool tty) {
+Awaitable<void> send_input(std::shared_ptr<net::HttpConnection> connection, std::string input, bool ends) {
   try {
     co_await net::write_all(connection->stream(), asio::buffer(input));
-    if (!tty) connection->stream().end_writing();
+    if (ends) connection->stream().end_writing();
   } catch (const net::Failure&) {
     // Ignored: a program may end without reading all of its stdin.
   }
@@ -135,10 +56,16 @@ Awaitable<void> send_input(std::shared_ptr<net::HttpConnection> connection, std:
 
 class Run {
  public:
-  Run(Call& call, std::shared_ptr<Container> container, const Command& command, const RunOptions& options)
-      : call_(call), container_(std::move(container)), command_(command), options_(options), outputs_(call, options) {}
+  Run(Call& call, std::shared_ptr<Container> container, const Command& command, const RunOptions& options,
+      bool has_marks)
+      : call_(call),
+        container_(std::move(container)),
+        command_(command),
+        options_(options),
+        outputs_(call, options, has_marks ? std::optional(mark_) : std::nullopt) {}
 
-  Awaitable<CommandResult> run() {
+  /// nullopt: the shell that writes the marks has not started the program.
+  Awaitable<std::optional<CommandResult>> run() {
     co_await create();
     // Written before the program starts, so that a resume can ask the engine about it.
     const auto& file = options_.opened_file;
@@ -150,8 +77,14 @@ class Run {
     std::exception_ptr failure;
     try {
       co_await converse();
-      auto result = co_await result_of_ended();
-      co_return result;
+      const auto status = co_await wait_for_exit();
+      if (const auto& marks = outputs_.marks(); marks && marks->was_refused(*status.exit_code)) {
+        if (marks->lacks_shell()) container_->set_lacks_shell();
+        co_return std::nullopt;
+      }
+      outputs_.end();
+      co_await hand_out();
+      co_return result_of(status);
     } catch (const std::exception&) {
       failure = std::current_exception();
     }
@@ -169,8 +102,14 @@ class Run {
                         .env = options_.env,
                         .cwd = options_.cwd,
                         .user = options_.as_user,
-                        .input = has_input(),
+                        .input = has_input() || outputs_.marks().has_value(),
                         .tty = options_.pty};
+    if (outputs_.marks()) {
+      const auto input_size = options_.pty ? std::nullopt : std::optional(net::reveal(options_.input).size());
+      auto marked = place::between_marks(command_.argv, mark_, input_size);
+      request.argv = std::move(marked.argv);
+      for (auto& [name, value] : marked.env) request.env[name] = std::move(value);
+    }
     request.env[kMark] = mark_;
     id_ = co_await create_exec(call_, *container_, std::move(request));
   }
@@ -179,27 +118,39 @@ class Run {
     started_ = true;
     connection_ = co_await start_exec(call_, *container_->engine(), id_, options_.pty);
     const auto reaction = net::close_on_stop(call_, connection_->stream());
-    if (has_input()) {
-      std::string input = net::reveal(options_.input);
-      if (options_.pty) input += kEndOfInput;
-      begin_later(call_.executor(), send_input(connection_, std::move(input), options_.pty));
-    }
+    std::optional<LateOutput> late;
+    if (!outputs_.marks()) late.emplace(call_, container_->engine(), id_, began_);
+    bool must_send = has_input();
     for (bool more = true; more;) {
+      // Unread input would reset the connection, and a refusal could get lost.
+      if ((late || outputs_.marks()->has_begun()) && std::exchange(must_send, false)) begin_input();
       call_.saw(shown(command_) + " was still running in container " + container_->name());
       if (connection_->unread().empty()) more = co_await receive();
+      if (late) late->count(connection_->unread().size());
       feed(connection_->unread());
       connection_->consume(connection_->unread().size());
-      if (!more) outputs_.end();
-      co_await outputs_.hand_out_lines(call_);
-      if (options_.opened_file && options_.opened_file->is_full()) co_await options_.opened_file->write(call_);
-      if (call_.stop().stopped()) throw Error("cancelled", "stopped while it ran").maybe_applied();
+      co_await hand_out();
     }
+    may_be_cut_ = late ? late->may_be_cut() : !outputs_.is_complete();
     connection_->close();
-    if (outputs_.is_whole()) co_return;
+    if (outputs_.is_complete() || outputs_.is_at_boundary()) co_return;
     throw Error("docker.connection_lost",
                 shown(command_) + ": the connection was lost in the middle of its output (exec " + short_id(id_) + ")")
         .on(engine())
         .maybe_applied();
+  }
+
+  void begin_input() {
+    std::string input = net::reveal(options_.input);
+    if (options_.pty) input += kEndOfInput;
+    // With a terminal the engine treats the end of our input as the end of the whole connection, and so do the marks.
+    begin_later(call_.executor(), send_input(connection_, std::move(input), !options_.pty && !outputs_.marks()));
+  }
+
+  Awaitable<void> hand_out() {
+    co_await outputs_.hand_out_lines(call_);
+    if (options_.opened_file && options_.opened_file->is_full()) co_await options_.opened_file->write(call_);
+    if (call_.stop().stopped()) throw Error("cancelled", "stopped while it ran").maybe_applied();
   }
 
   void feed(std::string_view bytes) {
@@ -225,7 +176,7 @@ class Run {
       co_return more;
     } catch (const net::Failure& failure) {
       // The state of the program is checked next.
-      if (ended_with_input_unread(failure)) co_return false;
+      if (outputs_.is_complete() || ended_with_input_unread(failure)) co_return false;
       failed = docker_error(failure, engine());
     } catch (const Error& error) {
       failed = docker_error(error, engine());
@@ -235,7 +186,7 @@ class Run {
   }
 
   /// If the program still runs, the stream was cut: the engine or the connection is gone.
-  Awaitable<CommandResult> result_of_ended() {
+  Awaitable<ExecStatus> wait_for_exit() {
     const auto give_up = Clock::now() + kExitCodeTakes;
     Duration pause = kFirstPause;
     std::optional<ExecStatus> status;
@@ -246,8 +197,12 @@ class Run {
       pause = std::min(pause * 2, kLongestPause);
     }
     if (!status || status->running || !status->exit_code) throw lost(status);
+    co_return *status;
+  }
+
+  CommandResult result_of(const ExecStatus& status) {
     CommandResult result;
-    result.exit_code = *status->exit_code;
+    result.exit_code = status.exit_code.value();
     result.exec_id = id_;
     result.duration = Clock::now() - began_;
     result.output_dropped = outputs_.output().tail.dropped();
@@ -255,9 +210,13 @@ class Run {
     result.output = outputs_.output().tail.take();
     result.errors = outputs_.errors().tail.take();
     const std::string& beginning = outputs_.output().beginning;
-    if (!status->pid && place::looks_like_refusal_to_start(result.exit_code, beginning)) throw cannot_start(beginning);
+    if (!status.pid && place::looks_like_refusal_to_start(result.exit_code, beginning)) throw cannot_start(beginning);
+    // A program that is killed with its container leaves no mark, but its exit code is true.
+    if (may_be_cut_ && result.exit_code == kKilled) throw_unless_accepted(result);
+    if (may_be_cut_) throw cut();
+    if (!outputs_.is_complete() && may_hide_exit_code(status)) throw lost(status);
     throw_unless_accepted(result);
-    co_return result;
+    return result;
   }
 
   /// The program was started, so if the engine cannot be asked, the result is maybe_applied.
@@ -286,6 +245,17 @@ class Run {
       what += status->running ? "the program still runs" : "does not report its exit code";
     }
     return Error("docker.connection_lost", what + " (exec " + short_id(id_) + ")").on(engine()).maybe_applied();
+  }
+
+  [[nodiscard]] Error cut() const {
+    const std::string what =
+        outputs_.marks() ? "the connection was lost or the container was stopped before the end of its output"
+                         : "the end of its output may be missing: the engine drops what is unread 2 s after the exit, "
+                           "and the container has no /bin/sh to prevent that. Use a faster link, or read_file";
+    return Error("docker.connection_lost",
+                 shown(command_) + " in container " + container_->name() + " (exec " + short_id(id_) + "): " + what)
+        .on(engine())
+        .maybe_applied();
   }
 
   void throw_unless_accepted(const CommandResult& result) {
@@ -344,12 +314,13 @@ class Run {
   std::shared_ptr<Container> container_;
   const Command& command_;
   const RunOptions& options_;
+  const std::string mark_ = place::new_mark();
   Outputs outputs_;
-  const std::string mark_ = new_mark();
   std::string id_;
   std::shared_ptr<net::HttpConnection> connection_;
   TimePoint began_{};
   bool started_ = false;
+  bool may_be_cut_ = false;
 };
 
 }  // namespace
@@ -381,10 +352,14 @@ void check_command(const Command& command, const RunOptions& options) {
 Awaitable<CommandResult> Container::run(Call& call, Command command, RunOptions options) {
   check_command(command, options);
   if (options.stdout_file) options.opened_file = co_await place::StdoutFile::open(call, *options.stdout_file);
-  Run run(call, shared_from_this(), command, options);
-  auto result = co_await run.run();
+  std::optional<CommandResult> result;
+  // Where the shell refuses, the engine starts the program or reports why it cannot.
+  for (bool has_marks = !lacks_shell_; !result; has_marks = false) {
+    Run run(call, shared_from_this(), command, options, has_marks);
+    result = co_await run.run();
+  }
   if (options.opened_file) co_await options.opened_file->put_in_place(call, false);
-  co_return result;
+  co_return std::move(*result);
 }
 
 }  // namespace opshost::docker

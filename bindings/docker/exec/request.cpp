@@ -3,6 +3,7 @@
 #include <charconv>
 #include <utility>
 
+#include "bindings/common/end_mark.hpp"
 #include "bindings/docker/created.hpp"
 #include "bindings/docker/errors.hpp"
 #include "bindings/docker/exec/multiplex.hpp"
@@ -109,6 +110,7 @@ ExecStatus exec_status_of(const std::string& text) {
   if (seen.pid > 0) status.pid = seen.pid;
   status.argv = std::move(seen.process_config.arguments);
   status.argv.insert(status.argv.begin(), std::move(seen.process_config.entrypoint));
+  status.argv = place::without_marks(std::move(status.argv));
   return status;
 }
 

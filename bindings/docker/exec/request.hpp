@@ -21,6 +21,9 @@ struct ExecRequest {
   bool tty = false;
 };
 
+/// True for the code 126, which the engine also stores if it has failed to send output. The program may then still run.
+inline bool may_hide_exit_code(const ExecStatus& status) { return status.exit_code == 126 && status.pid; }
+
 /// Creates an exec and returns its id. The program does not run yet.
 Awaitable<std::string> create_exec(Call& call, Container& container, ExecRequest request);
 

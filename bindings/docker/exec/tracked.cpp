@@ -1,5 +1,6 @@
 #include "bindings/docker/exec/tracked.hpp"
 
+#include "bindings/docker/exec/request.hpp"
 #include "bindings/docker/short_id.hpp"
 #include "host/runtime/declare/value_of.hpp"
 #include "host/runtime/fiber/event.hpp"
@@ -11,6 +12,9 @@ namespace {
 constexpr Duration kTrackedPollInterval = std::chrono::milliseconds(500);
 /// Shown to the operator, who then decides about the change; the journal's note is shown beside it.
 constexpr const char* kForgotten = "the engine has no record of it: it ended minutes ago, or its container stopped";
+constexpr const char* kOverwritten =
+    "the engine reports exit code 126, as it does for any program that writes output after its connection is lost; it "
+    "may still run";
 
 /// The script's own connection to that engine. Opens a new one if that needs no ssh connection.
 std::shared_ptr<Connection> connection_of(const TrackedNote& note) {
@@ -34,6 +38,7 @@ std::string shown(const TrackedNote& note) {
 
 TrackedAnswer answer_of(const TrackedNote& note, const ExecStatus& status) {
   if (!status.exit_code) return {.state = RunState::never_began};
+  if (may_hide_exit_code(status)) return {.reason = kOverwritten};
   CommandResult result;
   result.exit_code = *status.exit_code;
   result.exec_id = note.exec_id;

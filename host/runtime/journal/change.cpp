@@ -1,5 +1,7 @@
 #include "host/runtime/journal/change.hpp"
 
+#include <algorithm>
+
 #include "host/runtime/base/text/call_text.hpp"
 #include "host/runtime/journal/records.hpp"
 #include "host/runtime/journal/stored_messages.hpp"
@@ -33,7 +35,11 @@ bool Change::sent() const {
   return !answered || !error || may_be_applied(*error) || has_run(text_field(*error, "code"));
 }
 
-const Value* Change::note(std::string_view key) const { return field_in(notes, key); }
+// The last one counts: a program in a container without a shell needs a second exec.
+const Value* Change::note(std::string_view key) const {
+  const auto found = std::ranges::find_last(notes, key, &ValueMap::value_type::first);
+  return found.empty() ? nullptr : &found.front().second;
+}
 
 bool Change::can_be_asked() const {
   const Value* tracked = note(kTracked);

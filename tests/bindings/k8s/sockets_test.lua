@@ -146,6 +146,18 @@ test("a program that never began was not sent; one that the node lost may have r
   end
 end)
 
+test("on a node with Docker, a success without the end mark is none; without a shell the program still runs", function()
+  local on_docker, success = pod "first", '\3{"status":"Success"}'
+  on_docker.json.status = { containerStatuses = { { name = "a", containerID = "docker://17" } } }
+  with_pod({ ["GET " .. POD] = on_docker, [EXEC] = { socket = { "\1half", success } } }, function(one)
+    t.equal(t.raises("k8s.connection_lost", function() one:run { "dump" } end).maybe_applied, true)
+  end)
+  local refusal = { "\1OCI runtime exec failed: no env",
+    '\3{"status":"Failure","details":{"causes":[{"reason":"ExitCode","message":"126"}]}}' }
+  with_pod({ ["GET " .. POD] = on_docker, [EXEC] = { { socket = refusal }, { socket = { "\1all", success } } } },
+    function(one) t.equal(one:run({ "dump" }).stdout, "all") end)
+end)
+
 test("a node that refuses a container has started nothing; any other failure of a server leaves that open", function()
   local stopped = "rpc error: code = Unknown desc = container not running (9f60)"
   with_pod({ [EXEC] = { status = 500, text = stopped } }, function(one)

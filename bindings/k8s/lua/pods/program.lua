@@ -14,7 +14,7 @@ module.record("RunOptions", "Options for running a program", {
   { "container", "string", "default: the only one, or the one that the pod names as its default" },
   { "stdin", "any", "text for its stdin, or an ops.secret; needs `sh` and `head` in the container" },
   { "accept", "any", "exit codes that count as success, or \"any\"; default: { 0 }" },
-  { "max_output", "size", "limit for each output; of a longer stdout, only `stdout_tail` can be read",
+  { "max_output", "size", "limit for each output; of a longer one, only `stdout_tail` or `stderr_tail` is kept",
     default = "16MiB" },
   { "stdout_file", "string", "for `run`: a file of this machine that gets its stdout, of any size. It is replaced only "
     .. "after success; a new one has the mode 0600" },
@@ -29,7 +29,8 @@ module.record("ProgramResult", "The result of a program", {
   { "exit_code", "integer", "its exit code", required = true },
   { "stdout", "string", "its stdout; reading it raises command.output_cut if it exceeded max_output", required = true },
   { "stdout_tail", "string", "the end of a stdout that exceeded max_output; otherwise nil" },
-  { "stderr", "string", "its stderr, or the end of it", required = true },
+  { "stderr", "string", "its stderr; reading it raises command.output_cut if it exceeded max_output", required = true },
+  { "stderr_tail", "string", "the end of a stderr that exceeded max_output; otherwise nil" },
   { "stdout_dropped", "integer", "number of bytes missing at the start of stdout", required = true },
   { "stderr_dropped", "integer", "number of bytes missing at the start of stderr", required = true },
   { "duration", "duration", "run time in seconds", required = true },
@@ -40,6 +41,15 @@ module.error("k8s.cannot_start", "a program cannot be started in a container",
   "check that the container runs and has the program; shell lines need ops.shell")
 
 local program = {}
+
+---@param document table?  of a pod
+---@return boolean
+local function runs_on_docker(document)
+  for _, status in ipairs(document and (document.status or {}).containerStatuses or {}) do
+    if (status.containerID or ""):find("^docker://") then return true end
+  end
+  return false
+end
 
 --- A program in the container that is meant, of this pod and no other one of its name. `name`: "run" or "ask", see
 --- bindings/k8s/module.cpp.
@@ -52,6 +62,7 @@ function program.run(self, name, command, options)
       { target = object.cluster.name }), 0)
   end
   all.container = pods.container_of(document, options)
+  if runs_on_docker(document) then native.hidden("k8s").note_docker(self) end
   if name == "run" then change.admit(object) end
   local is_starting = name == "ask" and document and (document.status or {}).phase == "Pending"
   if not is_starting then return requests.send(object.cluster, name, self, command, all) end

@@ -9,6 +9,7 @@ local built_in = {}
 
 for name in ([[
 local.delete_leftover ssh.look_up ssh.forget_tracked ssh.expect_leftover k8s.identify k8s.renew_with k8s.use_token
+k8s.note_docker
 k8s.use_certificate k8s.known local.divert_download local.withdraw_download
 ]]):gmatch("%S+") do
   built_in[name] = function() end

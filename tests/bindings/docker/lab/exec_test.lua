@@ -158,12 +158,12 @@ in_container("a program whose child has an environment of its own is ended with 
   t.equal(container:read(ops.shell "ps | grep -c '[#] 4803'", { accept = "any" }).stdout, "0\n")
 end)
 
-in_container("one that cannot be found is not said to be killed", function(container)
+in_container("one that drops its environment is killed, too", function(container)
   local failure = t.raises("docker.timeout", "env -i /bin/sleep 4802 in container " .. container:name()
-    .. " had not ended after 500ms; it could not be killed and may still run; it wrote nothing",
+    .. " had not ended after 500ms and was killed; it wrote nothing",
       function() container:run({ "env", "-i", "/bin/sleep", "4802" }, { timeout = "500ms", grace = "200ms" }) end)
-  t.equal({ failure.detail.ended, failure.maybe_applied }, { false, true })
-  t.equal(container:read(ops.shell "ps | grep -c '[s]leep 4802'", { accept = "any" }).stdout, "1\n")
+  t.equal({ failure.detail.ended, failure.maybe_applied }, { true, true })
+  t.equal(container:read(ops.shell "ps | grep -c '[s]leep 4802'", { accept = "any" }).stdout, "0\n")
 end)
 
 in_container("a program that is not there, with little output kept", function(container)
@@ -194,3 +194,30 @@ in_container("a paused container", function(container)
   t.equal({ failure.detail.status, failure.maybe_applied }, { 409, false })
   container:unpause()
 end)
+
+-- The shell that marks the output -------------------------------------------------------------------------------------
+
+local function is_unnoticed(container)
+  -- Otherwise `pgrep -f` would always find its pattern.
+  local parent = container:read({ "sh", "-c", "cat /proc/$PPID/cmdline", "pattern" }).stdout
+  t.truthy(not parent:find "pattern", parent)
+  local variables = container:read({ "env" }, { env = { ["a.b"] = "it's\n$x", code = "mine" } }).stdout
+  for _, wanted in ipairs { "discovery.type=single node\n", "a.b=it's\n$x\n", "code=mine\n" } do
+    t.truthy(variables:find(wanted, 1, true), variables)
+  end
+  t.equal(select(2, variables:gsub("OPSHOST_", "")), 1)
+  local killed = container:read({ "sh", "-c", "kill -9 $$" }, { accept = "any" })
+  t.equal({ killed.exit_code, killed.stderr }, { 137, "" })
+  t.equal(container:read({ "sh", "-c", "trap '' TERM; kill 0; echo alive" }).stdout, "alive\n")
+  t.equal(container:read({ "ls", "/proc/self/fd" }).stdout, "0\n1\n2\n3\n")
+  t.equal(container:read({ "head", "-c", "1" }, { stdin = ("x"):rep(3e6) }).stdout, "x")
+  local word = ("é'"):rep(30000) .. "\30"
+  t.truthy(container:read({ "printf", "%s%s", word, word }).stdout == word .. word, "long arguments")
+  t.truthy(not container:read({ "sh", "-c", "grep State: /proc/[0-9]*/status" }).stdout:find "zombie", "no zombie")
+end
+
+in_container("a program does not notice BusyBox", is_unnoticed, { env = { ["discovery.type"] = "single node" } })
+in_container("a program does not notice dash", is_unnoticed,
+  { image = "lab/host:1", volumes = { "/usr:/usr:ro" }, env = { ["discovery.type"] = "single node" } })
+in_container("a program does not notice bash", is_unnoticed, { image = "lab/host:1",
+  volumes = { "/usr:/usr:ro", "/usr/bin/bash:/usr/bin/dash:ro" }, env = { ["discovery.type"] = "single node" } })

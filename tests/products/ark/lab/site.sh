@@ -40,9 +40,11 @@ container() { echo "${LAB_ARK_TASK}_g0_$1"; }
 # watch MACHINE FILE: its engine's events on containers until it ends or `unwatch`. The events of volumes and networks
 # follow from those of containers.
 watchers=()
+# Programs are shown without the shell that marks their output. Through Swarm, its script of many lines is an argument.
 events_of() {
   engine "$1" events "${@:2}" --filter type=container \
     --format '{{.Action}}	{{.Actor.Attributes.name}}	{{.Actor.Attributes.signal}}' 2>/dev/null |
+    sed -uE ':more; /\t/!{N; b more}; s/OPSHOST_0=.* (OPSHOST_EXEC=)/\1/; s|/bin/sh -c eval ".OPSHOST_0" ||' |
     grep --line-buffered -Ev '^(exec_create|exec_die|top|resize)'
 }
 watch() {

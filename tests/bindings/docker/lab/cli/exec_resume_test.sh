@@ -19,7 +19,7 @@ fresh() {
 count() { docker exec "$container" sh -c 'cat /tmp/log 2>/dev/null | wc -l'; }
 effects() { [[ $(count) == "$1" ]]; }
 go() { docker exec "$container" touch /tmp/go; }
-has_ended() { ! docker exec "$container" ps | grep -q '[e]cho x >>/tmp/log'; }
+has_ended() { ! docker exec "$container" ps | grep -Eq '[e]cho x >>/tmp/log|[O]PSHOST_'; }
 hide_ids() { sed -Ei "s/exec [0-9a-f]{12}/exec ID/g; s/$container/CONTAINER/g" "$TMPDIR/stdout" "$TMPDIR/stderr"; }
 
 # killed_in WORDS...: begins a run whose program has begun, and kills opshost then.
@@ -99,7 +99,35 @@ hide_ids
 holds "says so" grep -q 'the program that was run in container CONTAINER (exec ID) ended with exit code 7 after opshost had exited; its output is unknown' "$TMPDIR/stderr"
 holds "it is not run again" effects 1
 
+fresh
+cat >bare.lua <<END
+local docker = require "docker"
+return require("ops.procedure").define { summary = "bare", uses = { docker = "change" }, run = function(ctx)
+  ctx:step("bare", function()
+    docker.connect():container("$container"):run { "busybox", "sh", "-c", "$slow" }
+  end)
+end }
+END
+docker exec "$container" mv /bin/sh /bin/gone
+"$OPSHOST" run bare.lua 2>"$TMPDIR/stderr" &
+wait_until docker exec "$container" test -e /tmp/log
+kill -KILL $!
+wait $! 2>/dev/null || true
+docker exec "$container" mv /bin/gone /bin/sh
+go
+run resume last
+exits 0 "without a shell, the second exec counts"
+holds "and is not run again" effects 1
+
 # Nobody can tell ------------------------------------------------------------------------------------------------------
+
+fresh
+killed_in --line "$slow; echo out; echo error >&2; sleep 0.5"
+go
+wait_until has_ended
+run resume last
+exits 3 "one whose exit code the engine has replaced, because it could not send its output"
+holds "says so" grep -q 'the engine reports exit code 126, as it does' "$TMPDIR/stderr"
 
 fresh
 killed_in --line "$slow"

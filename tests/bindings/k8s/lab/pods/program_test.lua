@@ -124,9 +124,7 @@ test("a program for a container that has ended did not start", function()
       local containers = pod:inspect().status.containerStatuses
       return containers ~= nil and containers[1].state.terminated ~= nil and containers[2].state.running ~= nil
     end, { every = "200ms" })
-    -- Since 1.30 the API server asks the node itself, and adds its own words.
-    local added = support.minor >= 30 and "Internal error occurred: unable to upgrade connection: " or ""
-    local failure = t.raises("k8s.cannot_start", "true: " .. added .. 'container not found ("a")',
+    local failure = t.raises("k8s.cannot_start", 'true: container not found ("a")',
       function() pod:run({ "true" }, { container = "a" }) end)
     t.equal(failure.maybe_applied, false)
   end)
