@@ -78,12 +78,17 @@ void add_further(ValueMap& map, const Any& further, const char* option) {
 }
 
 Awaitable<std::string> create_from(Call& call, std::shared_ptr<Connection> engine, Value body,
-                                   std::optional<std::string> name) {
+                                   std::optional<std::string> name, bool has_newer_fields) {
   std::string target = "/containers/create";
   if (name) target += "?name=" + net::percent_encoded(*name);
   std::optional<Error> failed;
   try {
-    const auto answer = co_await engine->post(call, target, json_text(revealed(body)));
+    net::HttpRequest request{.method = "POST", .target = target, .observes = false};
+    request.headers.emplace_back("Content-Type", "application/json");
+    request.body = json_text(revealed(body));
+    auto asking =
+        has_newer_fields ? engine->ask_newest(call, std::move(request)) : engine->ask(call, std::move(request));
+    const auto answer = co_await std::move(asking);
     log_engine_warnings(answer, name.value_or("without a name"));
     co_return parsed(engine->name(), [&] { return json::read<Created>(answer).id; });
   } catch (const Error& error) {
@@ -124,9 +129,11 @@ Awaitable<std::shared_ptr<Container>> create_container(Call& call, std::shared_p
     co_await engine->needs_version(call, kMountsSince, "host_config.Mounts");
   if (options.init) co_await engine->needs_version(call, kInitSince, "init");
   const int version = co_await engine->version(call);
-  const auto id = co_await create_from(call, engine, Value(config_of(options, version)), options.name);
+  const bool has_newer_fields = options.host_config.field("Umask") != nullptr && engine->has_newer_api();
+  const auto id =
+      co_await create_from(call, engine, Value(config_of(options, version)), options.name, has_newer_fields);
   call.note("container_id", id);
-  co_await refuse_unknown_fields(call, *engine, id, options);
+  co_await refuse_unknown_fields(call, *engine, id, options, has_newer_fields);
   if (options.name) co_return std::make_shared<Container>(engine, id, *options.name);
   // The engine has generated a name. The container exists even if reading that name fails.
   std::shared_ptr<Container> made;

@@ -55,8 +55,9 @@ Awaitable<std::shared_ptr<Container>> create_container(Call& call, std::shared_p
                                                        CreateOptions options);
 
 /// Sends POST /containers/create with this body and returns the id. Suggests similar names if the image is missing.
+/// `has_newer_fields`: the body needs the engine's newest API version.
 Awaitable<std::string> create_from(Call& call, std::shared_ptr<Connection> engine, Value body,
-                                   std::optional<std::string> name);
+                                   std::optional<std::string> name, bool has_newer_fields);
 
 /// Adds the fields of the option `option`, which override those in `map`.
 void add_further(ValueMap& map, const Any& further, const char* option);

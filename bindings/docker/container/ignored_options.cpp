@@ -48,7 +48,8 @@ std::string missing_field(const Any& given, const ValueMap& stored) {
   for (const auto& [name, value] : *fields) {
     // The engine ignores the case of names.
     const std::string lower = lower_case(name);
-    if (is_zero(value) || std::ranges::contains(kUnreported, lower)) continue;
+    // A umask of 0 is not the default.
+    if ((is_zero(value) && lower != "umask") || std::ranges::contains(kUnreported, lower)) continue;
     if (std::ranges::none_of(stored, [&](const auto& entry) { return lower_case(entry.first) == lower; })) return name;
   }
   return {};
@@ -95,13 +96,16 @@ void refuse_ignored(const CreateOptions& options) {
   }
 }
 
-Awaitable<void> refuse_unknown_fields(Call& call, Connection& engine, std::string id, const CreateOptions& options) {
+Awaitable<void> refuse_unknown_fields(Call& call, Connection& engine, std::string id, const CreateOptions& options,
+                                      bool has_newer_fields) {
   if (is_zero(options.config) && is_zero(options.host_config)) co_return;
   const std::string path = "/containers/" + net::percent_encoded(id);
   std::string field;
   std::string option = "config";
   try {
-    const auto text = co_await engine.get(call, path + "/json");
+    net::HttpRequest request{.target = path + "/json"};
+    auto asking = has_newer_fields ? engine.ask_newest(call, std::move(request)) : engine.ask(call, std::move(request));
+    const auto text = co_await std::move(asking);
     const auto inspected = json::read<Value>(text);
     field = missing_field(options.config, map_at(inspected, {"Config"}));
     if (field.empty()) {

@@ -90,6 +90,7 @@ class Recreation {
           .on(engine().name());
     }
     blueprint_ = blueprint_of(inspected, old_->id());
+    if (engine().has_newer_api()) co_await add_newer_fields(inspected);
     if (const Value* swappiness = at(inspected, {"HostConfig", "MemorySwappiness"});
         swappiness != nullptr && *swappiness == Value(0)) {
       const auto product = co_await engine().get(call_, "/version");
@@ -125,8 +126,22 @@ class Recreation {
     co_await keep_dependencies(call_, *old_, inspected, blueprint_.config);
     const int version = co_await engine().version(call_);
     warn_of_state(inspected, version);
-    if (version >= kMacPerNetworkSince) join_at_creation(blueprint_);
+    if (version >= kMacPerNetworkSince || has_newer_fields_) join_at_creation(blueprint_);
     if (!options_.keep_old && was_running_) paths_before_stop_ = co_await written_paths(call_, *old_);
+  }
+
+  /// Adds the fields of HostConfig that only the engine's newest API version shows, such as Umask.
+  Awaitable<void> add_newer_fields(const Value& inspected) {
+    net::HttpRequest request{.target = old_->path() + "/json"};
+    const auto text = co_await engine().ask_newest(call_, std::move(request));
+    const auto newest = parsed(engine().name(), [&] { return json::read<Value>(text); });
+    ValueMap host = map_at(Value(blueprint_.config), {"HostConfig"});
+    for (auto& [name, value] : map_at(newest, {"HostConfig"})) {
+      if (value.is_null() || at(inspected, {"HostConfig", name.c_str()}) != nullptr) continue;
+      set_field(host, name.c_str(), std::move(value));
+      has_newer_fields_ = true;
+    }
+    set_field(blueprint_.config, "HostConfig", std::move(host));
   }
 
   /// A program may write its data only when it is stopped, as Redis does.
@@ -237,7 +252,7 @@ class Recreation {
     rename_sent_ = true;
     co_await old_->rename(call_, aside_);
     create_sent_ = true;
-    new_id_ = co_await create_from(call_, old_->engine(), Value(blueprint_.config), name_);
+    new_id_ = co_await create_from(call_, old_->engine(), Value(blueprint_.config), name_, has_newer_fields_);
     call_.note("container_id", new_id_);
     for (const auto& [network, endpoint] : blueprint_.more_networks) {
       ValueMap body = {{"Container", new_id_}};
@@ -400,6 +415,7 @@ class Recreation {
   std::optional<std::set<std::string>> paths_before_stop_;
   bool was_running_ = false;
   bool was_paused_ = false;
+  bool has_newer_fields_ = false;
   bool unpaused_ = false;
   // set before sending, because the engine may execute a request whatever it answers.
   std::optional<TimePoint> stop_sent_;

@@ -120,6 +120,8 @@ Awaitable<Answer> Connection::send_raw(Call& call, net::HttpRequest request) {
   std::optional<Error> failed;
   try {
     auto answer = co_await client_->send(call, std::move(request));
+    if (const std::string* newest = answer->head().header("Api-Version"))
+      engines_newest_ = api_number(*newest).value_or(0);
     co_return answer;
   } catch (const Error& failure) {
     failed = docker_error(failure, name_);
@@ -145,11 +147,11 @@ Awaitable<Answer> Connection::send(Call& call, net::HttpRequest request) {
   co_return answer;
 }
 
-Awaitable<Answer> Connection::send_versioned(Call& call, net::HttpRequest request) {
+Awaitable<Answer> Connection::send_versioned(Call& call, net::HttpRequest request, std::optional<int> in_version) {
   const std::string what = request.method + " " + path_of(request.target);
   const bool changes = !request.observes;
   const int number = co_await version(call);
-  request.target = "/v" + version_text(number) + request.target;
+  request.target = "/v" + version_text(in_version.value_or(number)) + request.target;
   call.saw(what + " was not answered yet");
   if (changes && endpoint_.tls && !endpoint_.tls->verify) call.note("unverified", name_);
   auto answer = co_await send_raw(call, std::move(request));
@@ -210,9 +212,23 @@ Awaitable<std::string> Connection::read(Call& call, net::HttpAnswer& answer) {
 Awaitable<std::string> Connection::ask(Call& call, net::HttpRequest request) {
   const bool changes = !request.observes;
   const auto answer = co_await send(call, std::move(request));
+  auto body = co_await body_of(call, *answer, changes);
+  co_return body;
+}
+
+bool Connection::has_newer_api() const { return engines_newest_ > kNewest; }
+
+Awaitable<std::string> Connection::ask_newest(Call& call, net::HttpRequest request) {
+  const bool changes = !request.observes;
+  const auto answer = co_await send_versioned(call, std::move(request), engines_newest_);
+  auto body = co_await body_of(call, *answer, changes);
+  co_return body;
+}
+
+Awaitable<std::string> Connection::body_of(Call& call, net::HttpAnswer& answer, bool changes) {
   std::optional<Error> failed;
   try {
-    auto body = co_await read_all(call, *answer);
+    auto body = co_await read_all(call, answer);
     co_return body;
   } catch (const Error& failure) {
     failed = failure;

@@ -38,6 +38,11 @@ class Connection : public std::enable_shared_from_this<Connection> {
   /// Sends a request; its target has no version yet. Throws for an error status (errors.hpp). If the engine no longer
   /// supports the negotiated version, it negotiates again and repeats the request.
   Awaitable<Answer> send(Call& call, net::HttpRequest request);
+  /// Like `ask`, but in the engine's newest API version. Only for an engine that `has_newer_api`.
+  Awaitable<std::string> ask_newest(Call& call, net::HttpRequest request);
+  /// True if the engine's last answer named a newer API version than this binding knows. In older versions, an engine
+  /// hides and ignores the newer fields of a container, such as HostConfig.Umask.
+  [[nodiscard]] bool has_newer_api() const;
   /// Reads the next piece of a body, or the rest of it; throws the errors of this binding.
   Awaitable<std::string> read(Call& call, net::HttpAnswer& answer);
   Awaitable<std::string> read_all(Call& call, net::HttpAnswer& answer);
@@ -59,7 +64,8 @@ class Connection : public std::enable_shared_from_this<Connection> {
 
  private:
   Awaitable<std::unique_ptr<net::ByteStream>> open(Call& call);
-  Awaitable<Answer> send_versioned(Call& call, net::HttpRequest request);
+  Awaitable<Answer> send_versioned(Call& call, net::HttpRequest request, std::optional<int> in_version = std::nullopt);
+  Awaitable<std::string> body_of(Call& call, net::HttpAnswer& answer, bool changes);
   Awaitable<Answer> send_raw(Call& call, net::HttpRequest request);
   Awaitable<std::string> words_of_refusal(Call& call, net::HttpAnswer& answer, std::string what, bool changes);
   Awaitable<int> negotiate(Call& call);
@@ -74,6 +80,7 @@ class Connection : public std::enable_shared_from_this<Connection> {
   std::string name_;
   std::string subject_;
   std::optional<int> version_;
+  int engines_newest_ = 0;
   bool pinned_ = false;  ///< the script has set the version
   std::shared_ptr<const net::TlsContext> tls_;
   std::shared_ptr<net::HttpClient> client_;

@@ -67,6 +67,29 @@ test("all goes well", function()
   end)
 end)
 
+test("Docker 29.8: a Umask is kept and can be set, although the API in use hides and ignores it", function()
+  local all, with_umask = {}, old("web", true)
+  with_umask.json.HostConfig.Umask = 0
+  local version = { json = { ApiVersion = "1.56", MinAPIVersion = "1.40" } }
+  for what, answer in pairs(answers { ["GET /version"] = version }) do
+    for _, one in ipairs(answer[1] and answer or { answer }) do one.headers = { ["Api-Version"] = "1.56" } end
+    all[what:gsub("/v1%.41/", "/v1.51/")] = answer
+  end
+  all["POST /v1.56/containers/create"] = all["POST /v1.51/containers/create"]
+  for _, id in ipairs { ID, NEW } do all["GET /v1.56/containers/" .. id .. "/json"] = with_umask end
+  fake.with_engine(all, function(engine, asked)
+    engine:container("web"):recreate({ grace = "1s" })
+    engine:create { image = "img:1", name = "web", host_config = { Umask = 63 } }
+    local sent = {}
+    for _, request in ipairs(asked()) do
+      if request.path:find "/create$" then
+        sent[#sent + 1] = { request.path, data.from_json(request.body).HostConfig.Umask }
+      end
+    end
+    t.equal(sent, { { "/v1.56/containers/create", 0 }, { "/v1.56/containers/create", 63 } })
+  end)
+end)
+
 test("Docker 28: the gateway's priority and the mount of an image are kept, in an API that has them", function()
   local mounts = { { Type = "image", Source = "tools:1", Target = "/tools" } }
   local web = old("web", true)
