@@ -136,6 +136,11 @@ local engines = native.methods("docker", "Engine")
 engines.pull = with_stored_login(engines.pull, true)
 engines.registry_digest = with_stored_login(engines.registry_digest, false)
 
+local guard, SELECTORS = native.internal("nil_selectors").guard, { "label", "name", "image", "network" }
+guard("docker", "Engine", { "containers", "images", "networks", "volumes" }, SELECTORS)
+guard("docker", "Engine", { "events" }, { "label", "container" })
+guard("docker", "Cluster", { "containers", "listing" }, SELECTORS)
+
 module.method("Container", edit.declaration(module, { raises = { "docker.not_found", "docker.wrong_type" } }))
 
 if native.is_plan() then native.internal("plan/preview_methods")(containers, "Container") end

@@ -8,6 +8,9 @@ for _, part in ipairs { "cluster", "connection/connect", "object_waits", "change
   native.internal("k8s/" .. part)
 end
 
+native.internal("nil_selectors").guard("k8s", "Cluster",
+  { "objects", "walk", "pods", "nodes", "workloads", "budgets", "watch" }, { "labels" })
+
 module.fn { "quantity",
   params = { { "text", "any", '"250m", "1.5Gi", "129e6"; a number is returned as it is' } },
   returns = "number",

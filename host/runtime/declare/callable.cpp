@@ -339,6 +339,7 @@ bool is_only_planned(lua_State* state, const Callable& callable, const journal::
   if (callable.effect != Effect::observe) {
     check_filled_in(intent.arguments);
     check_subject(intent.subject, intent.step);
+    check_module(callable.module, intent.step);
   }
   if (passes_freely(state, callable)) return false;
   const auto verdict = context_of(state).gate->admit(callable, current_scope(state), intent.repeatable,

@@ -1,5 +1,5 @@
 #pragma once
-// Refuses all changes of a server that an inventory leads to by mistake. Only for the loop's thread.
+// Refuses changes that may reach the wrong target, because of an inventory or a selector. Only for the loop's thread.
 #include <string>
 
 namespace opshost {
@@ -9,5 +9,11 @@ void refuse_subject(const std::string& subject, const std::string& message);
 
 /// `step`: the path of the change's step. An undo passes, because it has to reach the server that its step has changed.
 void check_subject(const std::string& subject, const std::string& step);
+
+/// From now on each change by this module throws Error usage.argument with the reason.
+void refuse_module(const std::string& module, const std::string& reason);
+
+/// `step`: the path of the change's step. Undos and clean-ups pass.
+void check_module(const std::string& module, const std::string& step);
 
 }  // namespace opshost

@@ -7,6 +7,7 @@
 #include "host/runtime/declare/module_list.hpp"
 #include "host/runtime/fiber/scheduler.hpp"
 #include "host/runtime/gate/gate.hpp"
+#include "host/runtime/gate/refused_subjects.hpp"
 #include "host/runtime/journal/history.hpp"
 #include "host/runtime/lua/error_object.hpp"
 #include "host/runtime/lua/markers.hpp"
@@ -19,6 +20,12 @@ namespace opshost::lua {
 namespace {
 
 bool is_plan(const Context* context) { return context->gate->mode == gate::Mode::plan; }
+
+/// The prompt refuses at once, because its later lines have nothing to do with this one.
+void refuse_changes(const std::string& module, const std::string& reason, const Context* context) {
+  if (context->gate->confirm_destroy) throw Error("usage.argument", reason);
+  refuse_module(module, reason);
+}
 
 struct OuterPlan {
   gate::Plan plan;
@@ -174,6 +181,8 @@ bool is_list(const RawValue& value) {
 
 void declare_gate_natives(Module& natives) {
   natives.observe("is_plan", is_plan, {}, "True if changes are only listed");
+  natives.observe("refuse_changes", refuse_changes, {{"module"}, {"reason"}},
+                  "Refuse all further changes by a module, except in undos and clean-ups");
   natives.observe("begin_inner_plan", begin_inner_plan, {{"any"}},
                   "Begin a plan inside a run or another plan. No other fiber may send a change until its end");
   natives.observe("end_inner_plan", end_inner_plan, {{"outer"}},

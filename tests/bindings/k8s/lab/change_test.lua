@@ -109,6 +109,22 @@ test("apply keeps the count of replicas that a manifest drops, unless it is 0", 
   end)
 end)
 
+test("a selector that is nil lists everything, but the script changes nothing afterwards", function()
+  support.in_namespace(function(cluster, namespace)
+    cluster:create(support.config_map("kept", {}))
+    local function script(options)
+      return support.script(namespace, ("local spec = {}\nprint(#cluster:objects('configmaps', %s) > 0)\n"
+        .. "cluster:object('configmap', 'kept'):delete()"):format(options))
+    end
+    local refused = script "{ labels = spec.selector, timeout = '30s' }"
+    t.equal({ refused.stdout, support.stored(namespace, "configmap", "kept") ~= nil }, { "true\n", true })
+    t.truthy(refused.stderr:gsub("%s+", " "):find("the change was not sent, because `labels` of Cluster:objects at %S*"
+      .. "script.lua:3 was nil, which selects everything. Check where its value comes from, or set the option only if "
+      .. "it has a value"), refused.stderr)
+    t.equal({ script("{ timeout = '30s' }").exit_code, support.stored(namespace, "configmap", "kept") }, { 0 })
+  end)
+end)
+
 test("an empty selector is refused, and the selector of a workload is accepted", function()
   support.in_namespace(function(cluster)
     t.raises("usage.argument", "`labels` is empty, so it would select everything. Check where its values come from, "
