@@ -36,7 +36,7 @@ OPSHOST_RECORD(
     (as_user, "user to run it as; on this machine only root can do this, on a host it needs sudo"),
     (accept, "exit codes that count as success, or \"any\""),
     (grace, "time between SIGTERM and SIGKILL when it must be stopped"),
-    (max_output, "limit for each output, in bytes; of a longer stdout, only `stdout_tail` can be read"),
+    (max_output, "limit for each output, in bytes; of a longer one, only `stdout_tail` or `stderr_tail` is kept"),
     (stdout_file,
      "for `run`: a file of this machine that gets its stdout, of any size. It is replaced only after success; a new "
      "one has the mode 0600"),
@@ -50,11 +50,13 @@ struct CommandOutput {
   std::uint64_t errors_dropped = 0;
   Duration duration{};
   std::optional<std::string> stdout_tail{};  ///< set only in Lua (host/runtime/lua/cut_stdout.hpp)
+  std::optional<std::string> stderr_tail{};  ///< the same
 };
 OPSHOST_RECORD(CommandOutput, "The output of a program",
                (output, "its stdout; reading it raises command.output_cut if it exceeded max_output", named("stdout")),
                (stdout_tail, "the end of a stdout that exceeded max_output; otherwise nil"),
-               (errors, "its stderr, or the end of it", named("stderr")),
+               (errors, "its stderr; reading it raises command.output_cut if it exceeded max_output", named("stderr")),
+               (stderr_tail, "the end of a stderr that exceeded max_output; otherwise nil"),
                (output_dropped, "number of bytes missing at the start of stdout, because it exceeded max_output",
                 named("stdout_dropped")),
                (errors_dropped, "number of bytes missing at the start of stderr, because it exceeded max_output",
@@ -65,13 +67,17 @@ struct CommandResult : CommandOutput {
   std::optional<std::int64_t> exit_code{};
   std::optional<std::string> signal{};
   bool output_open = false;
+  std::optional<bool> disk_full{};
 };
 OPSHOST_DERIVED_RECORD(
     CommandResult, CommandOutput, "The result of a program", (exit_code, "its exit code; nil if a signal ended it"),
     (signal, "the signal that ended it: \"SIGKILL\""),
     (output_open,
      "true: a program that it started still holds stdout or stderr open. That program continues, but its further "
-     "output is lost, and writing it may end the program. Start such programs with their output in a file"))
+     "output is lost, and writing it may end the program. Start such programs with their output in a file"),
+    (disk_full,
+     "true: a full disk may have cut the outputs of a tracked command on a host. Reading `stdout` or `stderr` then "
+     "raises command.output_cut, and `stdout_tail` and `stderr_tail` have what was stored; otherwise nil"))
 
 /// The detail of a timeout.
 struct StoppedCommand {

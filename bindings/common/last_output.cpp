@@ -21,6 +21,12 @@ std::string last_output(const Command& command, const CommandOutput& result) {
   return quoted_output(command, result.output, result.errors, result.output_dropped + result.errors_dropped > 0);
 }
 
+std::string last_output(const Command& command, const CommandResult& result) {
+  const CommandOutput& output = result;
+  return (result.disk_full ? " (the host's disk was full, so output may be missing)" : "") +
+         last_output(command, output);
+}
+
 std::string last_output(const Command& command, const StoppedCommand& stopped) {
   if (!stopped.is_output_known) return "; its output could not be read from the host";
   return quoted_output(command, stopped.output, stopped.errors, stopped.is_output_cut);

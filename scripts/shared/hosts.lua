@@ -45,9 +45,9 @@ local function collect()
     if failure and (failure.code:find("^usage%.") or failure.code == "gate.not_confirmed") then
       error(failure, 0)
     end
-    entries[index] = { host = result.item, exit_code = value.exit_code, stderr = value.stderr,
+    entries[index] = { host = result.item, exit_code = value.exit_code, stderr = value.stderr_tail or value.stderr,
       stdout = value.stdout_tail or value.stdout,
-      truncated = result.ok and value.stdout_dropped + value.stderr_dropped > 0 or nil,
+      truncated = (value.stdout_tail or value.stderr_tail) and true,
       error = failure and { code = failure.code, message = failure.message, maybe_applied = failure.maybe_applied } }
   end
   return entries

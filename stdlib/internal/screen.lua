@@ -177,6 +177,7 @@ local function end_of(answer, view)
   if code and code ~= 0 then parts[#parts + 1] = "exit code " .. native.value_text(code) end
   local is_failure = #parts > 0
   if rawget(answer, "output_open") == true then parts[#parts + 1] = "a child process is still running" end
+  if rawget(answer, "disk_full") == true then parts[#parts + 1] = "the disk was full, so output may be missing" end
   -- Times differ from host to host, so they would tell the items of a fan-out apart.
   if type(duration) == "number" and duration >= 1 and not view.is_part then
     parts[#parts + 1] = "took " .. native.field_text(answer, "duration")

@@ -120,8 +120,9 @@ function writer.text(rows, options)
     local count = has_names and #columns or math.max(table.maxn(row), #columns)
     for i = 1, count do
       local key = has_names and columns[i] or i
-      -- Reading the cut stdout of a command raises.
-      local value = key == "stdout" and rawget(row, "stdout_tail") ~= nil and row.stdout or rawget(row, key)
+      -- Reading the cut output of a command raises.
+      local is_cut = (key == "stdout" or key == "stderr") and rawget(row, key .. "_tail") ~= nil
+      local value = is_cut and row[key] or rawget(row, key)
       fields[i] = type(value) == "string" and value or text_of(value, number, key) or false
     end
     add_line(fields, count)

@@ -139,7 +139,8 @@ local function from_helper(name, registry, path)
   if result.exit_code ~= 0 then
     if output == NOT_FOUND then return nil end
     -- Helpers print their error to stdout, but JSON there is a login.
-    local said = not output:find("{", 1, true) and plain_text.last_line(output) or plain_text.last_line(result.stderr)
+    local said = not output:find("{", 1, true) and plain_text.last_line(output)
+      or plain_text.last_line(result.stderr_tail or result.stderr)
     fail(origin, "it failed: " .. (said or "no output"):sub(1, 300))
   end
   local answer = parse(output, "the output of " .. origin)

@@ -172,14 +172,16 @@ void throw_if_cut(const Connection& connection, const std::string& name, const J
       .maybe_applied();
 }
 
-JobResult result_of(const Connection& connection, const JobQuestion& question, CommandResult answer, Size max_output) {
+JobResult result_of(const Connection& connection, const JobQuestion& question, CommandResult answer, Size max_output,
+                    bool has_on_line) {
   const JobAnswer job = take_answer(connection, question, answer);
   if (job.status.state != JobState::ended) throw unknown_job(connection, question.name, job.status);
-  throw_if_cut(connection, question.name, job);
+  if (has_on_line) throw_if_cut(connection, question.name, job);
   JobResult ended;
   ended.no_directory = job.no_directory;
   ended.result = std::move(answer);
   CommandResult& result = ended.result;
+  if (!job.full_folder.empty()) result.disk_full = true;
   result.signal = job.signal;
   result.exit_code = job.signal ? std::nullopt : job.status.exit_code;
   result.output_dropped = keep_end(result.output, max_output, job.output_size);

@@ -39,9 +39,10 @@ struct JobResult {
   CommandResult result;
   bool no_directory = false;
 };
-/// Converts the end of a job to the result of a command. Throws Error("ssh.job_unknown") if it has not ended, and like
-/// throw_if_cut.
-JobResult result_of(const Connection& connection, const JobQuestion& question, CommandResult answer, Size max_output);
+/// Converts the end of a job to the result of a command. Throws Error("ssh.job_unknown") if it has not ended.
+/// A cut output raises only when the script reads it. With `has_on_line` it has done so: see throw_if_cut.
+JobResult result_of(const Connection& connection, const JobQuestion& question, CommandResult answer, Size max_output,
+                    bool has_on_line = false);
 /// Throws Error("ssh.no_space") if a full disk may have cut the output.
 void throw_if_cut(const Connection& connection, const std::string& name, const JobAnswer& job);
 Error unknown_job(const Connection& connection, const std::string& name, const JobStatus& status);

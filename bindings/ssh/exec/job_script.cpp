@@ -10,8 +10,9 @@ namespace opshost::ssh {
 // if the disk is full by then. If the disk is full at the start, no other place is tried, because a later call would
 // not search there.
 //
-// A full disk cuts the output, and the command may not notice. So room is reserved for the start of each output. If the
-// disk is full at the end, and an output has used up its reserve, the file `code` gets the word "full".
+// A full disk cuts the output, and the command may not notice. So room is reserved for the start of each output, less
+// on a nearly full disk. If the disk is full at the end, and an output has used up its reserve, the file `code` gets
+// the word "full".
 //
 // Answers: the answer's line starts with the mark, and stderr has a line with only the mark, because a login may print
 // lines before them. After the mark comes "never", "running PID", "ended CODE HOW OUT ERR FOLDER" (HOW: "-", the
@@ -116,8 +117,8 @@ begin() {
     sed "s/.*) //" /proc/$$/stat 2>/dev/null | cut -d" " -f20 1<>"$d/start"
     echo $$ 1<>"$d/pid.new"
     : >"$d/out"; : >"$d/err"
-    reserve=65536
-    { fallocate -n -l $reserve "$d/out" && fallocate -n -l $reserve "$d/err"; } || reserve=0
+    reserve=0
+    for size in 4096 65536; do fallocate -n -l $size "$d/out" && fallocate -n -l $size "$d/err" && reserve=$size; done
     exec 2>"$d/said"
     # A stop may come as soon as the pid is stored; it must not reach only this shell.
     (mv "$d/pid.new" "$d/pid" && umask "$mask" && exec "$@") >>"$d/out" 2>>"$d/err"

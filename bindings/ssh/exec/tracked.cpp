@@ -188,7 +188,8 @@ Awaitable<CommandResult> run_tracked(Call& call, std::shared_ptr<Connection> con
     auto untracked = co_await std::move(pending);
     co_return untracked;
   }
-  JobResult ended = result_of(*connection, question, std::move(answer), plain.max_output);
+  JobResult ended =
+      result_of(*connection, question, std::move(answer), plain.max_output, static_cast<bool>(plain.on_line));
   if (tracking.forget) forget_after_outcome(call, connection, job.name, plain, early);
   if (ended.no_directory) throw directory_error(*connection, plain, ended.result);
   throw_unless_accepted(*connection, command, plain.accept, ended.result);

@@ -9,7 +9,7 @@ namespace opshost::journal {
 
 void SensitiveOutput::add(const Error& error) {
   const auto output = text_field(error.detail(), "stdout") + text_field(error.detail(), "stdout_tail");
-  const auto errors = text_field(error.detail(), "stderr");
+  const auto errors = text_field(error.detail(), "stderr") + text_field(error.detail(), "stderr_tail");
   for (const auto& quote : {what_it_wrote(output, errors), what_it_wrote_to_both(output, errors)}) {
     if (quote == what_it_wrote("", "")) return;
     // The error of a fan-out has the first line of each item's message.

@@ -23,9 +23,9 @@ void declare_ops(Module& module) {
                          "local ops = require \"ops\"\n"
                          "print(local_.read(ops.shell \"printf 'b\\\\na\\\\n' | sort\").stdout)"});
   module.error(
-      "command.output_cut", "a script read a `stdout` that was longer than `max_output`",
-      "save the output with `stdout_file`, take its lines with `on_line`, or raise `max_output`; if its end is "
-      "enough, read `stdout_tail`");
+      "command.output_cut", "a script read a `stdout` or `stderr` that `max_output` or a full disk has cut",
+      "save the output with `stdout_file`, take its lines with `on_line`, raise `max_output`, or free the disk; if a "
+      "part is enough, read `stdout_tail` or `stderr_tail`");
   module.error("command.stdout_file", "the `stdout_file` of a command was not written",
                "check the directory of the file and its free space, then run the command again");
   module.error("closed", "the handle was closed by this script", "open it again, or close it later");

@@ -7,7 +7,8 @@ local M = {}
 
 --- For a message: what a command did instead of printing what was expected.
 function M.unexpected(command, result)
-  local line = result.stderr:match("%S[^\r\n]*") or (result.stdout_tail or result.stdout):match("%S[^\r\n]*")
+  local line = (result.stderr_tail or result.stderr):match("%S[^\r\n]*")
+    or (result.stdout_tail or result.stdout):match("%S[^\r\n]*")
   return ("`%s` exited with %d and printed %s"):format(table.concat(command, " "), result.exit_code,
     line and '"' .. server_text.message((line:sub(1, 200):gsub("%c", " "))) .. '"' or "nothing")
 end

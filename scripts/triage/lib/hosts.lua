@@ -37,6 +37,14 @@ local hosts = {}
 -- Bounds the memory that a flooding command can take here.
 local MAX_OUTPUT = "1MiB"
 
+--- Checks use stderr only as evidence, so its end is enough.
+---@param result local.CommandResult
+---@return local.CommandResult
+local function with_stderr(result)
+  result.stderr = result.stderr_tail or result.stderr
+  return result
+end
+
 --- Runs a command that only reads. Any exit code is accepted, unless `accept` is given.
 ---@param command string[]
 ---@param options? table  RunOptions of ssh
@@ -45,7 +53,7 @@ function Host:read(command, options)
   local all = { accept = "any", max_output = MAX_OUTPUT, grace = 0.2 }
   for name, value in pairs(options or {}) do all[name] = value end
   if self.as_user and type(command) == "table" then command, all.stdin = commands.through_stdin(command, all.stdin) end
-  if self.ssh then return self.ssh:read(command, all) end
+  if self.ssh then return with_stderr(self.ssh:read(command, all)) end
   if self.as_user then
     local argv = { "sudo", "-n", "-u", self.as_user, "--" }
     if all.env then argv[#argv + 1] = "env" end
@@ -53,7 +61,7 @@ function Host:read(command, options)
     for _, word in ipairs(command) do argv[#argv + 1] = word end
     command = argv
   end
-  return machine.read(command, all)
+  return with_stderr(machine.read(command, all))
 end
 
 --- Runs a command that adds evidence to a known problem. It gets a part of the check's time, so that a slow or failed

@@ -67,7 +67,7 @@ function stored_messages.split_output(one)
   local lines, detail = {}, type(one.detail) == "table" and one.detail or {}
   for _, stream in ipairs { { "stdout", stdout }, { "stderr", stderr } } do
     local name, output = stream[1], stream[2] or ""
-    for i, line in ipairs(output_lines(output, detail[name])) do
+    for i, line in ipairs(output_lines(output, detail[name .. "_tail"] or detail[name])) do
       lines[#lines + 1] = (i == 1 and "  " .. name .. ": " or (" "):rep(10)) .. line
     end
   end

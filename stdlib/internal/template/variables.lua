@@ -223,9 +223,11 @@ function Variables:put_all(dict, source, prefix)
     local own = rawget(source, native.canonical(key)) ~= nil and native.canonical(key) or key
     self:put(dict, self.rendering.converts_keys and typed or key, prefix .. own, function() return source[own] end)
   end
-  -- The cut stdout of a command is not undefined, which `default` would hide: reading it raises.
-  if rawget(source, "stdout_tail") ~= nil and rawget(source, "stdout") == nil then
-    self:put(dict, "stdout", prefix .. "stdout", function() return source.stdout end)
+  -- The cut output of a command is not undefined, which `default` would hide: reading it raises.
+  for _, name in ipairs { "stdout", "stderr" } do
+    if rawget(source, name .. "_tail") ~= nil and rawget(source, name) == nil then
+      self:put(dict, name, prefix .. name, function() return source[name] end)
+    end
   end
 end
 

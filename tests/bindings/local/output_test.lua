@@ -25,6 +25,16 @@ test("a cut stdout cannot be read, in a result or an error; its end has another 
   t.equal({ result.stdout, result.stdout_tail }, { "hello\n", nil })
 end)
 
+test("a cut stderr cannot be read either", function()
+  local result = machine.read(ops.shell "echo ok; echo ERROR, and more >&2", { max_output = 5 })
+  t.raises("command.output_cut",
+    "the command's stderr was longer than `max_output`, so its first 11 bytes were dropped",
+    function() return result.stderr end)
+  t.equal({ result.stdout, result.stderr_tail }, { "ok\n", "more\n" })
+  t.raises("command.output_cut", function() data.to_csv({ result }, { columns = { "stderr" } }) end)
+  t.equal(pcall(require("ops.template").render, "{{ r.stderr | default('') }}", { r = result }), false)
+end)
+
 test("stdout_file: a new file is private from the start; an existing one keeps its mode and links", function()
   local folder = machine.temp()
   local path = folder .. "/dump"

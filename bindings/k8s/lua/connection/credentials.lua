@@ -148,7 +148,7 @@ local function plugin_problem(failure)
   local detail = failure.detail or {}
   if failure.code == "local.exit" then
     return ("it ended with exit code %d and wrote: %s"):format(detail.exit_code,
-      plain_text.last_line(detail.stderr or "") or "nothing")
+      plain_text.last_line(detail.stderr_tail or detail.stderr or "") or "nothing")
   end
   if failure.code == "local.timeout" then
     return "the login was not completed within " .. native.duration_text(LOGIN_TIMEOUT)

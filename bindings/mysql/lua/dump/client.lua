@@ -209,8 +209,9 @@ function client.run(db, call, options)
   if ok and call.plan_note then native.plan_diff(call.plan_note) end
   -- Hours of progress lines exceed max_output. The answer of the script follows them.
   local answer = ok and result or native.is_error(result) and result.detail
-  if not native.is_unknown(answer) and answer and rawget(answer, "stdout_tail") then
-    answer.stdout = answer.stdout_tail
+  if not native.is_unknown(answer) and answer then
+    if rawget(answer, "stdout_tail") and not rawget(answer, "disk_full") then answer.stdout = answer.stdout_tail end
+    if rawget(answer, "stderr_tail") then answer.stderr = answer.stderr_tail end
   end
   if ok then return result end
   if not native.is_error(result) or not (FAILURES[result.code] or TIMEOUTS[result.code]) then error(result, 0) end

@@ -102,7 +102,7 @@ function copy_back.run(ctx, server, arguments, options)
   local result = server:host():run({ "bash", "-c", (options.prelude or "") .. 'LC_ALL=C perl - "$@"', "copy-back",
     unpack(arguments) }, { stdin = program, repeatable = true, tracked = false, accept = "any", timeout = times.copy })
   if ctx.planning then return "", nil end
-  local said = server_text.message(text.trim(result.stderr)):sub(-1000)
+  local said = server_text.message(text.trim(result.stderr_tail or result.stderr)):sub(-1000)
   if result.exit_code == EXIT_REFUSED then return "", said end
   if result.exit_code ~= 0 then ctx:fail(("the %s on %s has failed: %s"):format(what, server.name, said)) end
   return result.stdout, nil

@@ -220,7 +220,7 @@ function restore.replay(ctx, job, prepare)
       end)
       ctx:describe { diff = table.concat(job.lines, "\n") }
       if not ctx.planning and ended.exit_code ~= 0 then
-        local said = server_text.message((ended.stderr:gsub("%s+$", ""))):sub(-1500)
+        local said = server_text.message(((ended.stderr_tail or ended.stderr):gsub("%s+$", ""))):sub(-1500)
         ctx:fail(("the replay on %s has failed: %s. %s"):format(job.target.name, said, after_failure(job, said)))
       end
     end,

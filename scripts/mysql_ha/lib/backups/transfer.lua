@@ -197,6 +197,8 @@ function transfer.run(ctx, server, repository, parts)
   local is_last = is_tunnelled or repository.host ~= nil
   local far, near = attempt(ctx, server, repository, parts, is_tunnelled, is_last and LAST_TRY or FIRST_TRY)
   if ctx.planning then return nil end
+  -- The tools log each table. Their verdict comes last.
+  far.stderr, near.stderr = far.stderr_tail or far.stderr, near.stderr_tail or near.stderr
   local is_unconnected = far.stderr:find("^no connection") and near.stderr:find("^no connection")
   if not is_last and is_unconnected then
     is_closed[server.name] = true

@@ -34,7 +34,7 @@ function changes.add(page, change)
     not change.description and outcome.exit_code and ", exit code " .. native.short_value(outcome.exit_code) or "")
   page:add("\n")
   if change.diff then add_diff(page, change.diff) end
-  for _, name in ipairs { "stdout", "stdout_tail", "output", "stderr", "errors" } do
+  for _, name in ipairs { "stdout", "stdout_tail", "output", "stderr", "stderr_tail", "errors" } do
     if type(outcome[name]) == "string" and outcome[name]:find("%S") then
       page:add('<p class="label">%s</p><pre>%s</pre>\n', name, { lines = page:shortened(outcome[name]) })
       -- The message of a failed command has only the command and this output.

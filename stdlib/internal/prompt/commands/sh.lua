@@ -13,8 +13,8 @@ local text = native.internal("front/text")
 local function differences(results)
   local answers = text.map(results, function(result) return result.value end)
   local outputs = text.map(answers, function(answer)
-    return { stdout = answer.stdout_tail or answer.stdout, stderr = answer.stderr, exit_code = answer.exit_code,
-      truncated = answer.stdout_dropped + answer.stderr_dropped > 0 }
+    return { stdout = answer.stdout_tail or answer.stdout, stderr = answer.stderr_tail or answer.stderr,
+      exit_code = answer.exit_code, truncated = (answer.stdout_tail or answer.stderr_tail) ~= nil }
   end)
   local shown = {}
   local peers = native.globals.require("shared.lib.peers")

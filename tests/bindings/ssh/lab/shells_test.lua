@@ -133,12 +133,20 @@ test("a full disk never cuts the output of a tracked command silently", function
     t.equal(filling.stdout, "done\n")
     host:delete "filler"
     local folder = home .. "/.opshost/jobs/" .. machine.read({ "uname", "-n" }).stdout:gsub("\n", "") .. "/list"
+    local cut = host:run(ops.shell "seq 100000; true", { tracked = "list" })
+    t.equal({ cut.exit_code, cut.disk_full, cut.stdout_tail:sub(1, 4) }, { 0, true, "1\n2\n" })
+    t.raises("command.output_cut", "the command's stdout may be incomplete, because the host's disk was full",
+      function() return cut.stdout end)
+    t.raises("command.output_cut", function() return host:job("list"):wait_exited().stderr end)
     local failure = t.raises("ssh.no_space", NAME .. ": job list ended with exit code 0, but its output may be "
       .. "incomplete: the disk of " .. folder .. " was full; free some space there, or run it with tracked = false",
-      function() host:run(ops.shell "seq 100000; true", { tracked = "list" }) end)
+      function() host:run(ops.shell "seq 100000; true", { tracked = "list", on_line = function() end }) end)
     t.equal(failure.maybe_applied, true)
-    t.raises("ssh.no_space", nil, function() host:job("list"):wait_exited() end)
     t.raises("ssh.no_space", nil, function() for _ in host:job("list"):follow() do end end)
+    -- A nearly full disk has room for a short output.
+    host:job("list"):delete()
+    host:run(ops.shell "cat /dev/zero >filler 2>/dev/null; truncate -s -48K filler", { tracked = false })
+    t.equal(host:run({ "echo", "short" }, { tracked = true }).stdout, "short\n")
   end)
 end)
 

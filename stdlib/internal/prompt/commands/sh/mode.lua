@@ -116,7 +116,8 @@ end
 local function describe(results)
   local has_news = text.any(results, function(result)
     local answer = result.value
-    return result.error or answer.stdout_tail or answer.stdout .. (answer.stderr or "") ~= "" or answer.exit_code ~= 0
+    return result.error or answer.stdout_tail or answer.stderr_tail or answer.stdout .. (answer.stderr or "") ~= ""
+      or answer.exit_code ~= 0
   end)
   return has_news and sending.grouped(results) or ""
 end
