@@ -14,6 +14,7 @@ namespace opshost::cli {
 
 struct SessionOptions {
   lua::VmOptions vm;
+  bool has_memory = false;                  ///< --memory was given, maybe with the default value
   std::vector<std::string> script_folders;  ///< --scripts, before the default ones
   std::optional<std::string> project;       ///< --project: a file, or kNoProject; nullopt: the nearest one
   std::optional<std::string> log_file;

@@ -163,7 +163,7 @@ SessionOptions with_recorded_setup(SessionOptions given, const journal::RunFolde
   given.vm.jit = given.vm.jit || setup.field("jit") != nullptr;
   given.vm.unsafe_lua = given.vm.unsafe_lua || setup.field("unsafe_lua") != nullptr;
   const auto memory = parse_size(text_field(setup, "memory") + "B");
-  if (memory && given.vm.memory.bytes == lua::VmOptions().memory.bytes) given.vm.memory = *memory;
+  if (memory && !given.has_memory) given.vm.memory = *memory;
   return given;
 }
 
@@ -249,6 +249,17 @@ ValueMap take_on_hosts(journal::RunJournal& run, const InventoryChoice& given, b
   if (const auto* inventory = run.history().start()->field("inventory")) resumed_inventory() = *inventory;
   InventoryChoice recorded{.file = text("file"), .limit = text("limit")};
   if (recorded.file) recorded.file = sources_in(checkout, *recorded.file);
+  const bool keeps_limit = !given.limit || given.limit == recorded.limit;
+  const bool may_correct = recorded.file && keeps_limit;
+  const std::string advice = ". To take corrected connection details, resume with --edited --inventory FILE";
+  const auto other_hosts = [&] {
+    const auto limit = recorded.limit ? " --limit '" + *recorded.limit + "'" : "";
+    return Error("procedure.refused", "the run " + run.folder().id + " began with " +
+                                          (recorded.file ? "--inventory " + *recorded.file + limit : "no inventory") +
+                                          " and keeps those hosts; omit --inventory and --limit, or begin a new run" +
+                                          (may_correct ? advice : ""));
+  };
+  if (!keeps_limit) throw other_hosts();
   ValueMap request;
   if (checkout.bound) {
     // stdlib/internal/team/fetched.lua takes the hosts from this inventory.
@@ -257,20 +268,13 @@ ValueMap take_on_hosts(journal::RunJournal& run, const InventoryChoice& given, b
     return request;
   }
   if (record.kind == "session") request.emplace_back("corrected_hosts", run.value_of(*record.field("hosts")));
-  const bool may_correct = recorded.file && (!given.limit || given.limit == recorded.limit);
   if (given.file && may_correct && accepts_edits) {
     use_inventory({.file = lasting_sources(*given.file), .limit = recorded.limit});
     request.emplace_back("corrects_hosts", true);
     return request;
   }
-  const std::string advice = ". To take corrected connection details, resume with --edited --inventory FILE";
-  if (given.file && (lasting_sources(*given.file) != recorded.file || given.limit != recorded.limit)) {
-    const auto limit = recorded.limit ? " --limit '" + *recorded.limit + "'" : "";
-    throw Error("procedure.refused", "the run " + run.folder().id + " began with " +
-                                         (recorded.file ? "--inventory " + *recorded.file + limit : "no inventory") +
-                                         " and keeps those hosts; omit --inventory and --limit, or begin a new run" +
-                                         (may_correct ? advice : ""));
-  }
+  if (given.file && (lasting_sources(*given.file) != recorded.file || given.limit != recorded.limit))
+    throw other_hosts();
   use_inventory(recorded);
   std::string changed;
   const auto compare = [&changed](const std::string& file, const std::string& sha256) {

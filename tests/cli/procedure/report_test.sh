@@ -54,6 +54,13 @@ exits 1 "the script holds all memory"
 hide_ids
 same "the report needs no Lua" 'The run RUN is not finished. `opshost show RUN` shows its steps.
   to continue: opshost resume RUN' "$(tail -n 2 "$TMPDIR/stderr")"
+procedure 'ctx:step("make", { run = function() machine.mkdir("larger") end })
+for i = 1, 200 do package.loaded[i] = ("x"):rep(1e5) .. i end'
+run run --memory 8MiB p.lua
+run resume last
+exits 1 "a resume has the run's limit"
+run resume last --memory 1GiB
+exits 0 "unless it gives one, even the default"
 
 mkdir lib
 cat >lib/parts.lua <<'LUA'

@@ -118,6 +118,8 @@ says <<END
 opshost: the run ${run_ids[-1]##*/} began with --inventory $PWD/site.ini --limit '!db[2-9],@db' and keeps those hosts; omit --inventory and --limit, or begin a new run [procedure.refused]
 The run ${run_ids[-1]##*/} is not finished. To continue: opshost resume ${run_ids[-1]##*/}
 END
+OPSHOST_INVENTORY=site.ini run resume last --limit db7
+exits 5 "nor with the usual inventory"
 touch mended2
 run resume last --inventory site.ini --limit '!db[2-9],@db'
 exits 0 "a resume with the inventory it began with, which is another by now"
