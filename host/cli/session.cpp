@@ -54,8 +54,13 @@ std::vector<std::string> own_words() {
   return words;
 }
 
-Option flag(const char* name, const char* doc, std::function<void()> set) {
-  return {.name = name, .value_name = "", .doc = doc, .set = [set = std::move(set)](const std::string&) { set(); }};
+Option flag(const char* name, const char* doc, std::function<void()> set, Behind behind, IfIgnored if_ignored) {
+  return {.name = name,
+          .value_name = "",
+          .doc = doc,
+          .set = [set = std::move(set)](const std::string&) { set(); },
+          .behind = behind,
+          .if_ignored = if_ignored};
 }
 
 void set_memory(SessionOptions& options, const std::string& text) {
@@ -65,6 +70,7 @@ void set_memory(SessionOptions& options, const std::string& text) {
     throw Error("usage.option", "--memory takes a size of at least 8MiB (\"2GiB\"), got \"" + text + "\"");
   }
   options.vm.memory = *size;
+  options.has_memory = true;
 }
 
 void set_sudo_user(const std::string& user) {
@@ -171,7 +177,8 @@ std::vector<Option> inventory_options(InventoryChoice& choice) {
       {{.name = "--inventory",
         .value_name = "FILE",
         .doc = "the site's hosts: a file, directory or script; repeatable",
-        .set = [&choice](const std::string& file) { choice.file = choice.file ? *choice.file + "," + file : file; }},
+        .set = [&choice](const std::string& file) { choice.file = choice.file ? *choice.file + "," + file : file; },
+        .if_ignored = IfIgnored::wrong_site},
        {.name = "--limit",
         .value_name = "HOSTS",
         .doc = "select hosts: 'db*,!db3,@group'",
@@ -183,7 +190,8 @@ std::vector<Option> session_options(const std::shared_ptr<SessionOptions>& optio
       {.name = "--memory",
        .value_name = "SIZE",
        .doc = "memory limit of the script (1GiB)",
-       .set = [options](const std::string& text) { set_memory(*options, text); }},
+       .set = [options](const std::string& text) { set_memory(*options, text); },
+       .if_ignored = IfIgnored::harmless},
       {.name = "--scripts",
        .value_name = "FOLDER",
        .doc = "search this folder for script libraries first",
@@ -191,17 +199,26 @@ std::vector<Option> session_options(const std::shared_ptr<SessionOptions>& optio
       {.name = "--project",
        .value_name = "FILE",
        .doc = "instead of the nearest opshost.toml; none: use no project",
-       .set = [options](const std::string& file) { options->project = file; }},
+       .set = [options](const std::string& file) { options->project = file; },
+       .if_ignored = IfIgnored::wrong_site},
       {.name = "--log",
        .value_name = "FILE",
        .doc = "append every message to FILE as JSON lines",
-       .set = [options](const std::string& file) { options->log_file = file; }},
-      flag("--verbose", "show progress, not only warnings", [options] { options->verbose = true; }),
-      flag("--observe-only", "refuse every change", [options] { options->observe_only = true; }),
-      flag("--jit", "compile hot loops; they no longer react to Ctrl-C and deadlines",
-           [options] { options->vm.jit = true; }),
-      flag("--unsafe-lua", "give scripts ffi, debug, os.execute, io.popen and bytecode",
-           [options] { options->vm.unsafe_lua = true; }),
+       .set = [options](const std::string& file) { options->log_file = file; },
+       .behind = Behind::plain_script,
+       .if_ignored = IfIgnored::harmless},
+      flag(
+          "--verbose", "show progress, not only warnings", [options] { options->verbose = true; }, Behind::plain_script,
+          IfIgnored::harmless),
+      flag(
+          "--observe-only", "refuse every change", [options] { options->observe_only = true; }, Behind::plain_script,
+          IfIgnored::wrong_changes),
+      flag(
+          "--jit", "compile hot loops; they no longer react to Ctrl-C and deadlines",
+          [options] { options->vm.jit = true; }, Behind::never, IfIgnored::harmless),
+      flag(
+          "--unsafe-lua", "give scripts ffi, debug, os.execute, io.popen and bytecode",
+          [options] { options->vm.unsafe_lua = true; }, Behind::never, IfIgnored::harmless),
   };
   // The setters keep `options` alive.
   for (auto& option : inventory_options(options->inventory)) {
@@ -216,7 +233,8 @@ std::vector<Option> session_options(const std::shared_ptr<SessionOptions>& optio
                        if (file.empty()) throw Error("usage.option", "--vault-password-file needs a file name");
                        ::setenv("ANSIBLE_VAULT_PASSWORD_FILE", std::filesystem::absolute(file).c_str(), 1);
                      },
-                 .behind = Behind::unless_flag});
+                 .behind = Behind::unless_flag,
+                 .if_ignored = IfIgnored::harmless});
   all.push_back({.name = "--sudo",
                  .value_name = "",
                  .doc = "work as root on all hosts, like ssh_as_user in the inventory",
@@ -231,9 +249,7 @@ std::vector<Option> session_options(const std::shared_ptr<SessionOptions>& optio
 }
 
 Option json_option(const std::shared_ptr<SessionOptions>& options, const char* doc) {
-  auto option = flag("--json", doc, [options] { options->json = true; });
-  option.behind = Behind::always;
-  return option;
+  return flag("--json", doc, [options] { options->json = true; }, Behind::always, IfIgnored::harmless);
 }
 
 std::unique_ptr<Runtime> open_session(const SessionOptions& options, const Modules& modules) {

@@ -36,7 +36,9 @@ Option unchecked_option(const std::shared_ptr<SessionOptions>& options) {
   return {.name = "--unchecked",
           .value_name = "",
           .doc = "run even if `opshost check` finds errors",
-          .set = [options](const std::string&) { options->unchecked = true; }};
+          .set = [options](const std::string&) { options->unchecked = true; },
+          .behind = Behind::plain_script,
+          .if_ignored = IfIgnored::harmless};
 }
 
 }  // namespace opshost::cli

@@ -5,7 +5,6 @@
 #include "host/cli/completion/sources.hpp"
 #include "host/cli/natives/front_end.hpp"
 #include "host/cli/option_choices.hpp"
-#include "host/cli/run/script_options.hpp"
 #include "host/cli/short_options.hpp"
 #include "host/runtime/base/text/utf8.hpp"
 
@@ -92,7 +91,9 @@ void offer_flags(const Position& position, const Modules& modules, Offers& offer
   }
   auto ours = position.command->options;
   std::erase_if(ours, [&](const Option& option) {
-    const bool may_follow = declared->is_plain ? may_follow_script(option) : option.behind != Behind::never;
+    const bool is_for_other_kind =
+        declared->is_plain ? option.is_for_procedures : option.behind == Behind::plain_script;
+    const bool may_follow = option.behind != Behind::never && !is_for_other_kind;
     return !may_follow || parameter_with_flag(parameters, option.name) != nullptr;
   });
   for (const auto& option : ours) {

@@ -73,7 +73,8 @@ std::vector<Option> fleet_options(RunOptions& options) {
                 count_option(fleet, "--shards", 1, "fleet: the number of pods that share the hosts"),
                 text_option(fleet, "--namespace", "NAME", "fleet: the pods' namespace; default: the context's")});
   for (auto& option : resumed_fleet_options(options)) all.push_back(std::move(option));
-  return all;
+  // Scripts often have their own --namespace, --image or --parallel, and no plain script can run as a fleet.
+  return harmless(for_procedures(std::move(all)));
 }
 
 }  // namespace opshost::cli

@@ -229,16 +229,28 @@ int plan_resume(const SessionOptions& session, const RunOptions& options, PlanOp
       });
 }
 
-/// The options that only the plan of a resume has.
-std::vector<Option> resume_plan_options(const std::shared_ptr<RunOptions>& options) {
+/// The options for the plan of a resume or a rollback. `run` lacks them, so a plain script may have the same ones.
+std::vector<Option> stopped_run_options(const std::shared_ptr<RunOptions>& options,
+                                        const std::shared_ptr<PlanOptions>& shown) {
   // The plan of a resume takes the resume's command line. It is never held to the run's saved plan.
-  std::vector<Option> all{without_plan_option(*options)};
-  all.front().doc.clear();
-  all.push_back({.name = "--edited",
-                 .value_name = "",
-                 .doc = "with --resume: accept edited inputs, as `resume --edited` does",
-                 .set = [options](const std::string&) { options->edited = true; }});
-  return all;
+  auto without_plan = without_plan_option(*options);
+  without_plan.doc.clear();
+  std::vector<Option> all{{.name = "--rollback",
+                           .value_name = "",
+                           .doc = "SCRIPT is a run: show what `resume RUN --rollback` would change",
+                           .set = [shown](const std::string&) { shown->rollback = true; }},
+                          {.name = "--resume",
+                           .value_name = "",
+                           .doc = "SCRIPT is a run: show what `resume RUN` would change; takes its options",
+                           .set = [shown](const std::string&) { shown->resume = true; }},
+                          std::move(without_plan),
+                          {.name = "--edited",
+                           .value_name = "",
+                           .doc = "with --resume: accept edited inputs, as `resume --edited` does",
+                           .set = [options](const std::string&) { options->edited = true; }}};
+  for (auto& option : skip_options(*options)) all.push_back(std::move(option));
+  all.push_back(checkout_option(*options));
+  return harmless(for_procedures(std::move(all)));
 }
 
 }  // namespace
@@ -253,20 +265,10 @@ Command plan_command(const Modules& modules) {
                   .required_arguments = 1,
                   .arguments_are_the_scripts = true,
                   .options = session_options(session)};
-  for (auto& option : plan_options(*shown)) command.options.push_back(std::move(option));
+  for (auto& option : harmless(plan_options(*shown))) command.options.push_back(std::move(option));
   for (auto& option : run_options_showing({"--yes", "--answer", "--answers"}, options))
     command.options.push_back(std::move(option));
-  command.options.push_back({.name = "--rollback",
-                             .value_name = "",
-                             .doc = "SCRIPT is a run: show what `resume RUN --rollback` would change",
-                             .set = [shown](const std::string&) { shown->rollback = true; }});
-  command.options.push_back({.name = "--resume",
-                             .value_name = "",
-                             .doc = "SCRIPT is a run: show what `resume RUN` would change; takes its options",
-                             .set = [shown](const std::string&) { shown->resume = true; }});
-  for (auto& option : resume_plan_options(options)) command.options.push_back(std::move(option));
-  for (auto& option : skip_options(*options)) command.options.push_back(std::move(option));
-  command.options.push_back(checkout_option(*options));
+  for (auto& option : stopped_run_options(options, shown)) command.options.push_back(std::move(option));
   // A plan takes the command line of the run.
   for (auto& option : fleet_options(*options)) {
     option.doc.clear();

@@ -100,7 +100,8 @@ Option journal_copy_option(RunOptions& options) {
                 }
                 options.journal_copy = target == "none" ? "" : target;
               },
-          .behind = Behind::unless_flag};
+          .behind = Behind::unless_flag,
+          .is_for_procedures = true};
 }
 
 Option take_over_option(RunOptions& options) {

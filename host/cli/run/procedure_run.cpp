@@ -193,20 +193,25 @@ std::vector<Option> run_options(const std::shared_ptr<RunOptions>& options) {
           {.name = "--until",
            .value_name = "HH:MM",
            .doc = "deadline: start no step after this time, and end by then",
-           .set = [options](const std::string& time) { options->until = time; }},
+           .set = [options](const std::string& time) { options->until = time; },
+           .is_for_procedures = true},
           {.name = "--yes",
            .value_name = "",
            .doc = "answer yes to every confirmation",
-           .set = [options](const std::string&) { options->yes = true; }},
+           .set = [options](const std::string&) { options->yes = true; },
+           .if_ignored = IfIgnored::harmless},
           {.name = "--answers",
            .value_name = "FILE",
            .doc = "answers to questions, JSON: {\"path\": \"answer\"}",
-           .set = [options](
-                      const std::string& file) { options->answers_file = std::filesystem::absolute(file).string(); }},
+           .set =
+               [options](const std::string& file) { options->answers_file = std::filesystem::absolute(file).string(); },
+           .if_ignored = IfIgnored::harmless},
           {.name = "--in-doubt",
            .value_name = "WHAT",
            .doc = "retry, skip or stop a change in doubt",
-           .set = [options](const std::string& answer) { options->in_doubt = checked_choice("--in-doubt", answer); }},
+           .set = [options](const std::string& answer) { options->in_doubt = checked_choice("--in-doubt", answer); },
+           .if_ignored = IfIgnored::harmless,
+           .is_for_procedures = true},
       });
   // A procedure may have the parameters `until` and `answer`.
   all.front().behind = Behind::unless_flag;
@@ -214,7 +219,8 @@ std::vector<Option> run_options(const std::shared_ptr<RunOptions>& options) {
                  .value_name = "PATH=ANSWER",
                  .doc = "the answer to one question; may be repeated",
                  .set = [options](const std::string& text) { options->answers.push_back(checked_answer(text)); },
-                 .behind = Behind::unless_flag});
+                 .behind = Behind::unless_flag,
+                 .if_ignored = IfIgnored::harmless});
   return all;
 }
 
@@ -247,7 +253,7 @@ std::vector<Option> skip_options(RunOptions& options) {
 }
 
 std::vector<Option> watching_options(RunOptions& options) {
-  return standing(
+  return for_procedures(standing(
       Behind::unless_flag,
       {
           {.name = "--on-failure",
@@ -261,37 +267,40 @@ std::vector<Option> watching_options(RunOptions& options) {
                [&options](const std::string& what) {
                  (void)checked_choice("--if-locked", what.substr(0, what.find(':')));
                  options.if_locked.push_back(what);
-               }},
+               },
+           .if_ignored = IfIgnored::harmless},
           {.name = "--hand-over",
            .value_name = "WHAT",
            .doc = "",
-           .set = [&options](const std::string& what) { options.hand_over = checked_choice("--if-locked", what); }},
+           .set = [&options](const std::string& what) { options.hand_over = checked_choice("--if-locked", what); },
+           .if_ignored = IfIgnored::harmless},
           {.name = "--events",
            .value_name = "FILE",
            .doc = "write each event as a line of JSON to FILE (-: stdout)",
            .set =
                [&options](const std::string& file) {
                  options.events_file = file == "-" ? file : std::filesystem::absolute(file).string();
-               }},
+               },
+           .if_ignored = IfIgnored::harmless},
           {.name = "--note",
            .value_name = "TEXT",
            .doc = "record this in the journal and the report: a ticket, an approver",
-           .set = [&options](const std::string& text) { options.note = checked_note(text); }},
+           .set = [&options](const std::string& text) { options.note = checked_note(text); },
+           .if_ignored = IfIgnored::harmless},
           {.name = "--no-live",
            .value_name = "",
            .doc = "at a terminal: one line per event instead of live progress",
-           .set = [&options](const std::string&) { options.live = false; }},
-      });
+           .set = [&options](const std::string&) { options.live = false; },
+           .if_ignored = IfIgnored::harmless},
+      }));
 }
 
 void take_options(std::vector<std::string>& words, const std::vector<Option>& known,
                   const std::vector<std::string>& with_value) {
   std::vector<std::string> left;
   for (std::size_t i = 0; i < words.size(); ++i) {
-    const auto equals = words[i].find('=');
-    const auto option = std::find_if(known.begin(), known.end(), [&](const Option& candidate) {
-      return candidate.name == long_name_of(words[i].substr(0, equals));
-    });
+    const auto word = split_option(words[i]);
+    const auto option = std::ranges::find(known, long_name_of(word.name), &Option::name);
     // Younger options and short names do not take away a value either.
     const bool is_younger =
         option != known.end() && (option->behind == Behind::unless_flag || !words[i].starts_with("--"));
@@ -300,8 +309,8 @@ void take_options(std::vector<std::string>& words, const std::vector<Option>& kn
       left.push_back(words[i]);
     } else if (option->value_name.empty()) {
       option->set({});
-    } else if (equals != std::string::npos) {
-      option->set(words[i].substr(equals + 1));
+    } else if (word.value) {
+      option->set(*word.value);
     } else if (i + 1 < words.size()) {
       option->set(words[++i]);
     } else {
@@ -336,11 +345,13 @@ std::vector<std::string> leave_its_flags(std::vector<Option>& options, Runtime& 
 
 void take_options_behind(std::vector<std::string>& words, std::vector<Option> ours, const SessionOptions& session,
                          Runtime& runtime, const ProcedureSlot& procedure, const std::string& name) {
-  std::erase_if(ours, [](const Option& option) { return option.behind == Behind::never; });
+  std::erase_if(ours, [](const Option& option) {
+    return option.behind == Behind::never || option.behind == Behind::plain_script;
+  });
   const bool has_younger = std::any_of(ours.begin(), ours.end(), [&words](const Option& option) {
     const auto younger = option.behind == Behind::unless_flag ? option.name : short_name_of(option.name);
     return !younger.empty() && std::any_of(words.begin(), words.end(), [&younger](const std::string& word) {
-      return word.substr(0, word.find('=')) == younger;
+      return split_option(word).name == younger;
     });
   });
   const auto with_value = has_younger ? leave_its_flags(ours, runtime, procedure, name) : std::vector<std::string>();

@@ -21,24 +21,14 @@ namespace opshost::cli {
 
 namespace {
 
-/// A procedure refuses these after its name, but a session that is open can still follow them.
-constexpr auto kFollowedLate = std::to_array<std::string_view>({"--observe-only", "--verbose", "--log", "--unchecked"});
-/// The further options that mean something for a plain script.
-constexpr auto kForScripts = std::to_array<std::string_view>(
-    {"--inventory", "--limit", "--vault-password-file", "--sudo", "--sudo-user", "--json", "--yes", "--answer",
-     "--answers", "--masked", "--unmasked", "--details", "--page", "--markdown", "--save"});
-/// The session is open when the script is read, so these come too late after its name.
-constexpr auto kOfSession =
-    std::to_array<std::string_view>({"--memory", "--scripts", "--project", "--jit", "--unsafe-lua"});
 /// An operator who gives one of these expects no change. The last ones are those of Ansible, Puppet and PowerShell.
 constexpr auto kPromiseNoChange = std::to_array<std::string_view>(
     {"--help", "-h", "--observe-only", "--dry-run", "--dryrun", "--check", "-C", "--noop", "--what-if"});
 
-std::string option_in(const std::string& word) { return word.substr(0, word.find('=')); }
-
 /// The refusal of an option that a plain script would ignore; nullopt: none was given.
 std::optional<Error> option_for_procedures(const std::string& name, const RunOptions& options) {
   std::string option;
+  if (options.until) option = "--until";
   if (options.note) option = "--note";
   if (options.events_file) option = "--events";
   if (options.on_failure.value_or("stop") != "stop") option = "--on-failure";
@@ -54,7 +44,7 @@ std::optional<Error> unread_words(const std::string& name, const std::vector<std
   for (const auto& word : words) {
     if (word == "--") continue;
     unread += " " + shell_word(word);
-    if (instead.empty()) instead = habit_of_option(option_in(word));
+    if (instead.empty()) instead = habit_of_option(split_option(word).name);
   }
   if (unread.empty()) return std::nullopt;
   if (instead.empty()) instead = "check the spelling of options, and select hosts with --limit";
@@ -62,10 +52,6 @@ std::optional<Error> unread_words(const std::string& name, const std::vector<std
 }
 
 }  // namespace
-
-bool may_follow_script(const Option& option) {
-  return std::ranges::contains(kForScripts, option.name) || std::ranges::contains(kFollowedLate, option.name);
-}
 
 ScriptOptions::ScriptOptions(std::string name, const lua::ScriptSource& script, std::vector<std::string>& words,
                              const SessionOptions& session, Runtime& runtime)
@@ -76,7 +62,7 @@ ScriptOptions::~ScriptOptions() { unfollowed_option() = {}; }
 void ScriptOptions::take(const std::vector<Option>& ours) {
   auto followed = ours;
   for (auto& option : followed) {
-    if (option.behind != Behind::never || std::ranges::contains(kFollowedLate, option.name)) continue;
+    if (option.behind != Behind::never) continue;
     option.set = [this, name = option.name](const std::string&) {
       const auto why = declares_options_ ? name + " cannot follow " + name_
                                          : name_ + " takes no arguments, so it would ignore " + name;
@@ -100,10 +86,8 @@ void ScriptOptions::take(const std::vector<Option>& ours) {
 /// ops.options checks that against the declaration.
 void ScriptOptions::take_beside_declared(std::vector<Option> ours, const ArgumentUse& use) {
   declares_options_ = true;
-  std::erase_if(ours, [&use](const Option& option) {
-    return use.flags.contains(option.name) ||
-           !(may_follow_script(option) || std::ranges::contains(kOfSession, option.name));
-  });
+  std::erase_if(ours,
+                [&use](const Option& option) { return use.flags.contains(option.name) || option.is_for_procedures; });
   take(ours);
   ValueMap is_of_opshost;
   for (const auto& option : ours) is_of_opshost.emplace_back(option.name, true);
@@ -130,8 +114,8 @@ void ScriptOptions::refuse_changes(const Error& why) {
   runtime_.gate().observe_only = true;
 }
 
-void ScriptOptions::guard_against(const std::string& word, bool is_plain) {
-  const auto option = option_in(word);
+void ScriptOptions::guard_against(const std::string& word, const std::vector<Option>& ours, const ArgumentUse& use) {
+  const auto option = split_option(word).name;
   const std::string if_own = ". If it is the script's own option, write -- directly after the name";
   if (std::ranges::contains(kPromiseNoChange, option)) {
     const auto instead = habit_of_option("--dry-run");
@@ -139,15 +123,17 @@ void ScriptOptions::guard_against(const std::string& word, bool is_plain) {
         Error("gate.observe_only",
               name_ + " was started with " + word + ", so its change was not sent; " + std::string(instead) + if_own));
   }
-  const bool names_inventory = long_name_of(option) == "--inventory";
   const bool is_limit_of_ansible = option == "-l" && chosen_inventory().file;
-  if (!names_inventory && option != "--limit" && !is_limit_of_ansible) return;
+  const auto ignored = std::ranges::find(ours, is_limit_of_ansible ? "--limit" : long_name_of(option), &Option::name);
+  if (ignored == ours.end() || ignored->if_ignored == IfIgnored::harmless) return;
+  if (ignored->is_for_procedures && use.is_procedure) return;
+  const std::string advice = ignored->is_for_procedures ? "The option is for procedures, so omit it"
+                                                        : "Put the option before the name of the script";
   const Error refusal("usage.option", name_ + " gets " + option + " as an argument, so opshost cannot follow it; " +
-                                          "nothing was changed. Put the option before the name of the script" + if_own);
+                                          "nothing was changed. " + advice + if_own);
   refuse_changes(refusal);
-  // Without any inventory, the name of a host does not depend on --limit.
-  if (!names_inventory && !chosen_inventory().file) return;
-  unfollowed_option().before_inventory_use = [this, refusal, is_plain] {
+  if (ignored->if_ignored != IfIgnored::wrong_site) return;
+  unfollowed_option().before_inventory_use = [this, refusal, is_plain = !use.may_be_procedure] {
     if (is_plain) throw Error(refusal);
     // The file of a procedure may use the inventory while it loads.
     if (!failure_as_script_) failure_as_script_ = refusal;
@@ -177,7 +163,7 @@ std::optional<int> ScriptOptions::follow(const std::vector<Option>& ours, const 
     return 0;
   }
   if (!takes_options) {
-    for (const auto& word : before_dashes) guard_against(word, is_plain);
+    for (const auto& word : before_dashes) guard_against(word, ours, use);
   }
   if (use.is_procedure) return std::nullopt;
   auto ignored = option_for_procedures(name_, options);

@@ -10,9 +10,6 @@
 
 namespace opshost::cli {
 
-/// True if this option of opshost is followed after the name of a script that calls ops.options.
-bool may_follow_script(const Option& option);
-
 class ScriptOptions {
  public:
   /// `words`: those after the name.
@@ -34,7 +31,7 @@ class ScriptOptions {
   void take(const std::vector<Option>& ours);
   void take_beside_declared(std::vector<Option> ours, const ArgumentUse& use);
   [[nodiscard]] bool has_parsed_options() const;
-  void guard_against(const std::string& word, bool is_plain);
+  void guard_against(const std::string& word, const std::vector<Option>& ours, const ArgumentUse& use);
   void refuse_changes(const Error& why);
 
   std::string name_;

@@ -25,6 +25,8 @@ prints prod1
 says </dev/null
 run run restart.lua -i stage.ini
 prints stage1
+run run restart.lua -istage.ini
+prints stage1
 run run restart.lua --limit=prod2
 prints prod2
 rm restarted
@@ -42,6 +44,8 @@ says <<'END'
 opshost: --on-failure is for procedures, and restart.lua is a plain script; omit the option
 `opshost run --help` shows the usage.
 END
+run run --until 05:00 restart.lua
+exits 1 "a deadline that no step would keep"
 # Only its end shows that this file is no procedure.
 echo 'require "ops.procedure" return require("local").append_file("restarted", "x")' >ambiguous.lua
 run run ambiguous.lua prod1
@@ -83,16 +87,25 @@ if ops.args[1] == "name" then print(require("ssh").connect "prod2") end
 pcall(require("local").append_file, "restarted", "caught")
 require("local").append_file("restarted", "x")
 LUA
-run run reads.lua list --limit prod1
-exits 1 "the inventory after a late --limit"
-prints "list --limit prod1"
-holds "the refusal has both ways out" grep -qF 'reads.lua:3: reads.lua gets --limit as an argument, so opshost cannot follow it; nothing was changed. Put the option before the name of the script. If it is the script'"'s own option, write -- directly after the name [usage.option]" "$TMPDIR/stderr"
+for word in -i -istage.ini -i=stage.ini --inventory=stage.ini --project --project=stage.toml; do
+  run run reads.lua list "$word"
+  exits 1 "the inventory after a late $word"
+  prints "list $word"
+done
+holds "the refusal has both ways out" grep -qF 'reads.lua:3: reads.lua gets --project as an argument, so opshost cannot follow it; nothing was changed. Put the option before the name of the script. If it is the script'"'s own option, write -- directly after the name [usage.option]" "$TMPDIR/stderr"
 run run --project none reads.lua name -i stage.ini
 exits 1 "the name of a host after a late -i"
 prints "name -i stage.ini"
-for word in --limit=prod1 -i --inventory; do
+for word in --limit=prod1 -istage.ini --project=x --scripts --sudo --sudo-user=app --on-failure --journal-copy --until; do
   run run reads.lua x "$word"
   exits 1 "a change after a late $word"
+done
+holds "an option for procedures cannot be moved" grep -qF 'The option is for procedures, so omit it. If it' "$TMPDIR/stderr"
+echo 'local ops = require "ops" print(ops.args[2], #ops.inventory.hosts())' >report.lua
+for word in --limit -l --until --sudo-user; do
+  run run report.lua "$word" 3
+  exits 0 "a report with its own $word"
+  prints $'3\t2'
 done
 run run reads.lua x -l prod1
 exits 1 "Ansible's -l"
@@ -105,13 +118,19 @@ for word in --help -h --dry-run --observe-only --check; do
 done
 holds "the refusal names the word" grep -qF 'reads.lua was started with --check, so its change was not sent; `opshost plan SCRIPT` shows what a run would change, and changes nothing. If it is' "$TMPDIR/stderr"
 echo 'require "ops.procedure" local ops = require "ops" return print(ops.args[1], #ops.inventory.hosts())' >ambiguous.lua
-run run ambiguous.lua --limit prod1
+run run ambiguous.lua -i stage.ini
 exits 1 "the inventory in a script that looks like a procedure"
 holds "none of these has made a change" test ! -e restarted
 
 run run reads.lua -- list --limit 5 --dry-run
 exits 0 "words after -- are the script's alone"
 prints $'list --limit 5 --dry-run\n2'
+own=(--namespace shop --image web:2 --parallel 3 --verbose --json --yes --note x --memory 2G --rollback --save)
+run run reads.lua "${own[@]}"
+exits 0 "options that are harmless to ignore"
+prints "${own[*]}"
+run plan reads.lua "${own[@]}"
+exits 10 "their plan"
 run run reads.lua x -- grep -i y
 exits 0 "a later -- is passed on"
 prints "x -- grep -i y"
