@@ -1,33 +1,29 @@
 #include "bindings/zk/default_acl.hpp"
 
+#include <algorithm>
+
 #include "bindings/zk/path.hpp"
 #include "bindings/zk/permissions.hpp"
-#include "host/runtime/declare/operation.hpp"
-#include "host/runtime/journal/step_kind.hpp"
-#include "host/runtime/log/log.hpp"
 
 namespace opshost::zk {
 
 namespace {
 
-bool is_in_undo_or_cleanup(Call& call) {
-  auto* operation = dynamic_cast<lua::Operation*>(&call);
-  if (operation == nullptr) return false;
-  const std::string& step = operation->intent().step;
-  return journal::is_undo(step) || journal::is_cleanup(step);
+/// A client without the admin permission gets "USER:x" for each digest. Nobody could log in as that.
+bool has_hidden_digest(const Acl& acl) {
+  const auto* entries = std::get_if<std::vector<AclEntry>>(&acl);
+  return entries != nullptr && std::ranges::any_of(*entries, [](const AclEntry& entry) {
+           return entry.scheme == "digest" && entry.id.ends_with(":x");
+         });
 }
 
 }  // namespace
 
-void refuse_open_node(Call& call, const Session& session, const std::string& path, const std::string& parent) {
-  const auto problem = " readable and writable for everybody, although " + describe(Value(parent), 200) +
-                       " is protected; give `acl`: \"creator\", a list of entries, or \"open\"";
-  const auto node = describe(Value(path), 200);
-  if (!is_in_undo_or_cleanup(call)) throw Error("usage.argument", node + " would be" + problem).on(session.target());
-  log(Level::warn, session.target() + ": " + node + " becomes" + problem);
+Acl default_acl_below(const Acl& parent) {
+  return allows_everybody(parent, 'r') && allows_everybody(parent, 'c') ? AclPreset::open : parent;
 }
 
-Awaitable<void> check_may_be_open(Call& call, SessionPtr session, std::string path, bool may_exist) {
+Awaitable<std::optional<Acl>> default_acl(Call& call, SessionPtr session, std::string path, bool may_exist) {
   std::string above = path;
   std::shared_ptr<Reply> reply;
   do {
@@ -39,18 +35,26 @@ Awaitable<void> check_may_be_open(Call& call, SessionPtr session, std::string pa
     });
   } while (reply->code == ZNONODE && above != "/");
   // Without the chroot, the creation fails with a better message.
-  if (reply->code == ZNONODE || (reply->code == ZOK && is_readable_by_all(reply->acl))) co_return;
-  if (reply->code != ZOK && reply->code != ZNOAUTH)
+  if (reply->code == ZNONODE) co_return AclPreset::open;
+  if (reply->code == ZOK) {
+    auto acl = default_acl_below(reply->acl);
+    if (!has_hidden_digest(acl)) co_return acl;
+  } else if (reply->code != ZNOAUTH) {
     throw Error(answer_error(reply->code, {"create", path})).on(session->target());
+  }
   if (may_exist) {
     const auto full = full_path(*session, path);
     const Asked asked{"look at", path};
     reply = co_await session->ask(call, asked, Repeat::freely, [&](zhandle_t* handle, Reply* answer) {
       return zoo_aexists(handle, full.c_str(), 0, Reply::on_stat, answer);
     });
-    if (reply->code == ZOK || reply->code == ZNOAUTH) co_return;
+    if (reply->code == ZOK || reply->code == ZNOAUTH) co_return std::nullopt;
   }
-  refuse_open_node(call, *session, path, above);
+  throw Error("usage.argument", describe(Value(path), 200) + " cannot get the access list of " +
+                                    describe(Value(above), 200) +
+                                    ", which the servers show only to a login with its admin permission; use such a "
+                                    "login, or give `acl`: \"creator\", a list of entries, or \"open\"")
+      .on(session->target());
 }
 
 }  // namespace opshost::zk

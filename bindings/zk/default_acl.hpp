@@ -1,18 +1,19 @@
 #pragma once
-// A new node without `acl` is open, which is allowed only below a node that everybody may read. ZooKeeper does not pass
-// an access list on to children. Neither do we: a copy may lack the permission to write or delete, and lock everybody
-// out.
+// The access list of a new node without `acl`. ZooKeeper passes none on to children, so a node that is deleted and
+// created again, as by an undo, would be open to everybody.
+#include <optional>
 #include <string>
 
 #include "bindings/zk/operations.hpp"
 
 namespace opshost::zk {
 
-/// Throws Error("usage.argument") unless everybody may read the nearest existing node above `path`. With `may_exist`,
-/// an existing node passes too, because nothing will be created. An undo or a clean-up only gets a warning.
-Awaitable<void> check_may_be_open(Call& call, SessionPtr session, std::string path, bool may_exist);
+/// The parent's list, or "open" if everybody may read the parent and create children there. A copy of such a list may
+/// lack the permission to write, and a client without a login could never repair that.
+Acl default_acl_below(const Acl& parent);
 
-/// The same for a node whose parent is known to be protected.
-void refuse_open_node(Call& call, const Session& session, const std::string& path, const std::string& parent);
+/// The same for the nearest existing node above `path`. Throws Error("usage.argument") if the servers hide its list.
+/// With `may_exist`, it returns nullopt instead if the node exists, because nothing will be created.
+Awaitable<std::optional<Acl>> default_acl(Call& call, SessionPtr session, std::string path, bool may_exist);
 
 }  // namespace opshost::zk

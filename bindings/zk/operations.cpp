@@ -239,8 +239,9 @@ Awaitable<std::string> create_node(Call& call, SessionPtr session, std::string p
   if (options.tagged && tag_of(name_of(path)).empty()) path = join(parent_of(path), new_tag() + name_of(path));
   const Asked asked{"create", path};
   check_data(*session, asked, data);
-  if (!options.acl) co_await check_may_be_open(call, session, path, !options.sequential);
-  const Acl acl = options.acl.value_or(AclPreset::open);
+  if (!options.acl) options.acl = co_await default_acl(call, session, path, !options.sequential);
+  if (!options.acl) throw Error(answer_error(ZNODEEXISTS, asked)).on(session->target());
+  const Acl& acl = *options.acl;
   bool parents_made = false;
   while (true) {
     std::optional<Error> failed;
@@ -283,15 +284,15 @@ Awaitable<bool> delete_node(Call& call, SessionPtr session, std::string path, st
 // Bottom up: mostly the node or its parent exists already.
 Awaitable<void> ensure_path(Call& call, SessionPtr session, std::string path, std::optional<Acl> acl) {
   check_path(path);
-  if (!acl && path != "/") co_await check_may_be_open(call, session, path, true);
-  const Acl chosen = acl.value_or(AclPreset::open);
+  if (!acl && path != "/") acl = co_await default_acl(call, session, path, true);
+  if (!acl) co_return;
   std::vector<std::string> missing{path};
   bool some_made = false;
   while (!missing.empty() && missing.back() != "/") {
     const Asked asked{"create", missing.back()};
     std::optional<Error> failed;
     try {
-      const auto reply = co_await ask_create(call, session, asked, {}, ZOO_PERSISTENT, chosen, false);
+      const auto reply = co_await ask_create(call, session, asked, {}, ZOO_PERSISTENT, *acl, false);
       some_made = some_made || reply->code == ZOK;
       if (reply->code == ZOK || reply->code == ZNODEEXISTS) {
         missing.pop_back();

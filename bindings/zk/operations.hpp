@@ -12,7 +12,7 @@ namespace opshost::zk {
 using SessionPtr = std::shared_ptr<Session>;
 
 // All of these functions throw Error with one of these codes, and with those named at the function:
-//   usage.argument       invalid path or access list; a new node lacks one (see default_acl.hpp)
+//   usage.argument       invalid path or access list; that of a parent is hidden (see default_acl.hpp)
 //   zk.not_found         the node or its parent does not exist; the message names the nearest existing node
 //   zk.no_auth           the node's access list does not allow the request
 //   zk.unreachable       no server accepted us

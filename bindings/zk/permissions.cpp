@@ -51,9 +51,9 @@ std::string permission_letters(int permissions) {
   return letters;
 }
 
-bool is_readable_by_all(const Acl& acl) {
-  return std::ranges::any_of(entries_of(acl), [](const AclEntry& entry) {
-    return entry.scheme == "world" && entry.permissions.contains('r');
+bool allows_everybody(const Acl& acl, char permission) {
+  return std::ranges::any_of(entries_of(acl), [permission](const AclEntry& entry) {
+    return entry.scheme == "world" && entry.permissions.contains(permission);
   });
 }
 

@@ -12,7 +12,8 @@ namespace opshost::zk {
 /// "rwcda", the spelling of ZooKeeper's tools.
 std::string permission_letters(int permissions);
 
-bool is_readable_by_all(const Acl& acl);
+/// `permission`: a letter of "rwcda".
+bool allows_everybody(const Acl& acl, char permission);
 
 /// An access list in the library's form. Throws Error("usage.argument") for an invalid list.
 class LibraryAcl {

@@ -142,7 +142,8 @@ OPSHOST_RECORD(CreateOptions, "The kind of node to create", (ephemeral, "delete 
                 "call finds the node by its tag instead of raising maybe_applied"),
                (acl,
                 "\"open\": full access for all; \"creator\": access only for this login; \"read\": read-only for all"
-                "; or a list of entries. Required unless everybody may read the parent; then the default is \"open\""),
+                "; or a list of entries. Default: the parent's list, or \"open\" if everybody may read the parent and "
+                "create children there"),
                (timeout, "timeout for the answer"))
 
 struct PathOptions {

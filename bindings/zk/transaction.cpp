@@ -97,18 +97,17 @@ void check_fields(const TransactionStep& step, std::size_t number) {
   if (step.sequential) refuse("sequential", "only a create can make a node sequential");
 }
 
-/// Applies the rule of default_acl.hpp. A parent may come from an earlier step.
-Awaitable<void> check_open_nodes(Call& call, SessionPtr session, const std::vector<TransactionStep>& steps) {
-  std::map<std::string, bool> allows_open;
-  for (const auto& step : steps) {
+/// Gives each new node its access list (default_acl.hpp). A parent may come from an earlier step.
+Awaitable<void> add_default_acls(Call& call, SessionPtr session, std::vector<TransactionStep>& steps) {
+  std::map<std::string, std::optional<Acl>> defaults_by_parent;
+  for (auto& step : steps) {
     if (step.op != StepKind::create) continue;
     if (!step.acl) {
-      const auto parent = parent_of(step.path);
-      const auto [known, is_new] = allows_open.try_emplace(parent, true);
-      if (!known->second) refuse_open_node(call, *session, step.path, parent);
-      if (is_new) co_await check_may_be_open(call, session, step.path, false);
+      auto& of_siblings = defaults_by_parent[parent_of(step.path)];
+      if (!of_siblings) of_siblings = co_await default_acl(call, session, step.path, false);
+      step.acl = of_siblings;
     }
-    if (!step.sequential) allows_open[step.path] = !step.acl || is_readable_by_all(*step.acl);
+    if (step.acl && !step.sequential) defaults_by_parent[step.path] = default_acl_below(*step.acl);
   }
 }
 
@@ -145,7 +144,7 @@ void check_transaction(const std::vector<TransactionStep>& steps) {
 Awaitable<std::vector<StepResult>> run_transaction(Call& call, SessionPtr session, std::vector<TransactionStep> steps,
                                                    TransactionOptions /*options*/) {
   check_steps(*session, steps);
-  co_await check_open_nodes(call, session, steps);
+  co_await add_default_acls(call, session, steps);
   const LibrarySteps library(*session, steps);
   const auto& answers = library.answers();
   const Asked asked("carry out a transaction at", steps.front().path);

@@ -1,7 +1,6 @@
 -- Runs a function under a ZooKeeper lock. Its fibers pause while the lock may be lost, and are stopped when it is lost.
 local native = ...
 
-local step_kind = native.internal("step_kind")
 
 local raw_pcall, raw_error = native.pcall, error
 
@@ -70,14 +69,11 @@ end
 -- Takes a place in the lock's queue: a node that exists as long as our session. Once it may have been created, nothing
 -- stops us until we know its name and can delete it. So everything slow is done before.
 local function enter(hidden, client, path, options, give_up)
-  -- A missing `acl` must not block a rollback or a clean-up.
-  local reverts = native.internal("process/run").rolls_back or step_kind.reverts(native.step_path() or "")
-  local acl = options.acl or reverts and "open" or nil
-  hidden.lock_prepare(client, path, acl, { timeout = options.timeout })
+  hidden.lock_prepare(client, path, options.acl, { timeout = options.timeout })
   local left = give_up - native.now()
   local time = math.max(TAKING_A_PLACE.least, math.min(left, TAKING_A_PLACE.most))
   native.shield()
-  local ok, place = raw_pcall(hidden.lock_enter, client, path, options.owner or hidden.lock_owner(), acl,
+  local ok, place = raw_pcall(hidden.lock_enter, client, path, options.owner or hidden.lock_owner(), options.acl,
     { timeout = time })
   native.unshield()
   if not ok then raw_error(that_names_the_node(place), 0) end

@@ -40,40 +40,64 @@ test("a script logs in with a secret, and is logged in again after a broken conn
   end)
 end)
 
-test("a new node below a protected one needs `acl`", function()
-  support.with_root({}, function(_, root)
+test("a new node below a protected one gets its access list", function()
+  support.with_root({}, function(plain, root)
     local z = support.connect({ auth = login("operator", "tiger-lily") })
     local top = root .. "/mine"
     z:sync(root)
-    z:create(top, "", { acl = "creator" })
-    t.raises("usage.argument", ('"%s/a" would be readable and writable for everybody, although "%s" is protected; give '
-      .. '`acl`: "creator", a list of entries, or "open"'):format(top, top), function() z:create(top .. "/a") end)
-    for _, call in ipairs {
-      function() z:create(top .. "/a/b", "", { makepath = true }) end,
-      function() z:create(top .. "/", "", { sequential = true }) end,
-      function() z:ensure_path(top .. "/a/b") end,
-      function() z:transaction { { op = "create", path = top .. "/a" } } end,
-      function()
-        z:transaction { { op = "create", path = root .. "/new", acl = "creator" },
-          { op = "create", path = root .. "/new/a" } }
-      end,
-      function() z:lock(top .. "/lock", function() end) end,
-      function() z:lock(top, function() end) end,
-    } do
-      t.raises("usage.argument", nil, call)
+    z:create(top, "", { acl = { { scheme = "auth", id = "" },
+      { scheme = "digest", id = digest_of("reader", "water-lily"), permissions = "r" } } })
+    local expected = z:acl(top)
+    z:create(top .. "/a", "hidden")
+    z:create(top .. "/b/c", "", { makepath = true })
+    z:ensure_path(top .. "/d/e")
+    z:transaction { { op = "create", path = top .. "/f" }, { op = "create", path = top .. "/f/g" } }
+    z:lock(top .. "/lock", function(lock) t.equal(z:acl(lock.node), expected) end)
+    local numbered = z:create(top .. "/", "", { sequential = true }):sub(#top + 2)
+    for _, name in ipairs { "a", "b", "b/c", "d", "d/e", "f", "f/g", "lock", numbered } do
+      t.equal({ name, z:acl(top .. "/" .. name) }, { name, expected })
     end
-    t.equal({ z:children(root), z:children(top) }, { { "mine" }, {} })
-    z:ensure_path(top .. "/a/b", { acl = "creator" })
-    t.equal(z:acl(top .. "/a"), z:acl(top))
-    z:ensure_path(top .. "/a/b")
-    t.raises("zk.exists", nil, function() z:create(top .. "/a") end)
-    t.equal(z:lock(top .. "/lock", { acl = "creator" }, function() return "held" end), "held")
+    plain:sync(root)
+    t.raises("zk.no_auth", nil, function() plain:get(top .. "/a") end)
     local readable = { { scheme = "auth", id = "" }, { permissions = "r" } }
     z:transaction { { op = "create", path = top .. "/public", acl = readable },
       { op = "create", path = top .. "/public/a" } }
     z:create(top .. "/public/b")
-    t.equal(z:acl(top .. "/public/b"), z:acl(root))
+    t.equal({ z:acl(top .. "/public/a"), z:acl(top .. "/public/b") },
+      { z:acl(top .. "/public"), z:acl(top .. "/public") })
+    z:create(top .. "/inbox", "", { acl = { { scheme = "auth", id = "" }, { permissions = "cr" } } })
+    plain:sync(root)
+    t.equal(plain:acl(plain:create(top .. "/inbox/a")), plain:acl(root))
     z:delete(top, { recursive = true })
+    z:close()
+  end)
+end)
+
+test("an access list that the servers hide is not copied", function()
+  if support.version() < 305 then return end -- ZooKeeper 3.4 shows it to everybody
+  support.with_root({}, function(_, root)
+    local admin = support.connect({ auth = login("operator", "tiger-lily") })
+    local z = support.connect({ auth = login("writer", "water-lily") })
+    admin:sync(root)
+    for _, permissions in ipairs { "cdrw", "c" } do
+      local top = root .. "/" .. permissions
+      admin:create(top, "", { acl = { { scheme = "auth", id = "" },
+        { scheme = "digest", id = digest_of("writer", "water-lily"), permissions = permissions } } })
+      admin:create(top .. "/old")
+      z:sync(root)
+      t.raises("usage.argument", ('"%s/a" cannot get the access list of "%s", which the servers show only to a login '
+        .. 'with its admin permission; use such a login, or give `acl`: "creator", a list of entries, or "open"')
+        :format(top, top), function() z:create(top .. "/a") end)
+      t.raises("usage.argument", nil, function() z:ensure_path(top .. "/a/b") end)
+      t.raises("usage.argument", nil, function() z:transaction { { op = "create", path = top .. "/a" } } end)
+      z:ensure_path(top .. "/old")
+      t.raises("zk.exists", nil, function() z:create(top .. "/old") end)
+      z:create(top .. "/own", "", { acl = "open" })
+      admin:sync(root)
+      t.equal(admin:children(top), { "old", "own" })
+      admin:delete(top, { recursive = true })
+    end
+    admin:close()
     z:close()
   end)
 end)
