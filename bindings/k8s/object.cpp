@@ -195,7 +195,7 @@ Awaitable<Stream<json::Document>> follow(Call& call, std::shared_ptr<Object> obj
 Awaitable<Stream<std::string>> lines(Call& call, std::shared_ptr<Object> object, std::string path,
                                      ReadOptions options) {
   const auto text = co_await open_lines(call, object->connection(), std::move(path), options.accept, Lines::End::open);
-  co_return Stream<std::string>([text](Call& step) { return text->next(step); });
+  co_return Stream<std::string>([text](Call& step) { return text->next(step); }, !options.timeout);
 }
 
 Awaitable<Document> preview(Call& call, std::shared_ptr<Object> object, std::string verb, Body body,

@@ -17,14 +17,17 @@ OPSHOST_RECORD(QueryOptions, "Options of a query",
                (json_columns, "names of columns that contain JSON: they become tables, with ops.null for null"))
 
 struct ExecuteOptions {
+  static constexpr bool kOfStatement = true;
   std::optional<Duration> timeout{};
   bool repeatable = false;
   Size max_result = 64_MiB;
 };
-OPSHOST_RECORD(ExecuteOptions, "Options of a statement",
-               (timeout, "timeout; the statement is then killed on the server. Default is the connection's, or 60s"),
-               (repeatable, "true: the statement is idempotent, so a resume may send it again"),
-               (max_result, "limit for the rows it returns, in bytes; more is an error"))
+OPSHOST_RECORD(
+    ExecuteOptions, "Options of a statement",
+    (timeout,
+     "timeout; the statement is then killed on the server. Default is the connection's, or 1h; in a procedure 60s"),
+    (repeatable, "true: the statement is idempotent, so a resume may send it again"),
+    (max_result, "limit for the rows it returns, in bytes; more is an error"))
 
 /// A query with unread rows. Holds its connection until the last row was read.
 class Cursor {

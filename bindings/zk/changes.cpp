@@ -129,7 +129,7 @@ Change Follower::change(ChangeType type, bool missed) const {
 
 Awaitable<Stream<Change>> watch_node(Call& /*call*/, SessionPtr session, std::string path, WatchOptions options) {
   auto follower = std::make_shared<Follower>(std::move(session), std::move(path), options.children);
-  co_return Stream<Change>([follower](Call& call) { return follower->next(call); });
+  co_return Stream<Change>([follower](Call& call) { return follower->next(call); }, !options.timeout);
 }
 
 }  // namespace opshost::zk

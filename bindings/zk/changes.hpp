@@ -36,11 +36,11 @@ OPSHOST_RECORD(Change, "A change of a node or of its children",
 
 struct WatchOptions {
   bool children = false;
-  Duration timeout = 60s;
+  std::optional<Duration> timeout{};
 };
 OPSHOST_RECORD(WatchOptions, "What to watch",
                (children, "watch the list of children instead of the data; the watch ends when the node is deleted"),
-               (timeout, "timeout for each change"))
+               (timeout, "timeout for each change; by default none, but 60s in a procedure"))
 
 /// Returns the current state first, then every change, also after a reconnect. With `children` it ends when the node is
 /// deleted. Throws like Session::ask; also zk.session_expired if the session ends between two calls.

@@ -3,9 +3,10 @@
 -- marks that the script did not choose the value (host/runtime/declare/command_timeout.cpp).
 local native = ...
 
-local default_timeout = {}
+local default_timeout = { USUAL = 60 }
 
 local MARK = { __default_timeout = true }
+local KEEPS_USUAL = { __usual_timeout = true }
 
 ---@param options any
 ---@return boolean
@@ -16,6 +17,22 @@ function default_timeout.is_marked(options) return rawequal(getmetatable(options
 ---@param to table
 ---@return table to
 function default_timeout.pass_on(from, to) return default_timeout.is_marked(from) and setmetatable(to, MARK) or to end
+
+--- Marks the options of a helper's `execute`, so that it keeps the 60 seconds that a plain script would raise.
+---@param options table
+---@return table options
+function default_timeout.keep_usual(options) return setmetatable(options, KEEPS_USUAL) end
+
+---@param options any
+---@return boolean
+function default_timeout.is_usual(options) return rawequal(getmetatable(options), KEEPS_USUAL) end
+
+--- The seconds to wait for the next item of a followed log or a watch; nil: forever.
+---@param options table
+---@return number?
+function default_timeout.of_following(options)
+  return options.timeout or not native.is_outside_of_procedure() and default_timeout.USUAL or nil
+end
 
 --- The seconds that a change with these options gets in the current step.
 ---@param options table

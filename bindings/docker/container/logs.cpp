@@ -114,7 +114,7 @@ Awaitable<Stream<LogLine>> Container::logs(Call& call, LogOptions options) {
   if (options.tail) request.target += "&tail=" + std::to_string(*options.tail);
   auto answer = co_await engine->send(call, std::move(request));
   auto reader = std::make_shared<LogReader>(engine, std::move(answer), terminal, options.timestamps);
-  co_return Stream<LogLine>([reader](Call& step) { return reader->next(step); });
+  co_return Stream<LogLine>([reader](Call& step) { return reader->next(step); }, options.follow && !options.timeout);
 }
 
 }  // namespace opshost::docker

@@ -27,7 +27,7 @@ OPSHOST_RECORD(LogOptions, "Which lines to read, and the timeout",
                (before, "only lines older than \"5m\", or before a time; like `since`"),
                (tail, "at most this number of lines, from the end"), (timestamps, "return the time of each line"),
                (with_stdout, "include stdout", named("stdout")), (with_stderr, "include stderr", named("stderr")),
-               (timeout, "timeout for the next line"))
+               (timeout, "timeout for the next line; with `follow`, only a procedure has a default"))
 
 struct LogLine {
   std::string text{};

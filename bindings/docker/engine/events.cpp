@@ -160,8 +160,9 @@ class EventReader {
 }  // namespace
 
 Awaitable<Stream<Event>> events_of(Call& /*call*/, std::shared_ptr<Connection> engine, EventOptions options) {
+  const bool waits_for_news = !options.timeout;
   auto reader = std::make_shared<EventReader>(std::move(engine), std::move(options));
-  co_return Stream<Event>([reader](Call& step) { return reader->next(step); });
+  co_return Stream<Event>([reader](Call& step) { return reader->next(step); }, waits_for_news);
 }
 
 }  // namespace opshost::docker

@@ -27,7 +27,8 @@ OPSHOST_RECORD(
      "256. An age is counted by this machine's clock: add the difference if the engine's clock is behind"),
     (type, "\"container\", \"image\", \"network\", \"volume\", \"daemon\""),
     (container, "name or id of the container concerned"), (event, "\"start\", \"die\", \"health_status\", ..."),
-    (label, "\"role\" or \"role=broker\"; of a list, all have to match"), (timeout, "timeout for the next event"))
+    (label, "\"role\" or \"role=broker\"; of a list, all have to match"),
+    (timeout, "timeout for the next event; only a procedure has a default"))
 
 struct EventGap {
   double from = 0;

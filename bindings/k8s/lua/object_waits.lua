@@ -3,6 +3,7 @@ local native = ...
 
 local conditions = native.internal("k8s/conditions")
 local dead_node = native.internal("k8s/dead_node")
+local default_timeout = native.internal("default_timeout")
 local handles = native.internal("k8s/handles")
 local job = native.internal("k8s/workloads/job")
 local kinds = native.internal("k8s/kinds")
@@ -25,7 +26,7 @@ module.record("WatchOptions", "Options for watching objects", {
   { "labels", "any", "\"app=web,tier!=db\", a table { app = \"web\" }, or the `spec.selector` of a workload. An "
     .. "empty selector is refused" },
   { "fields", "string", "field selector: \"metadata.name=web\"; the server supports only a few fields" },
-  { "timeout", "duration", "how long to wait for the next event", default = "60s" },
+  { "timeout", "duration", "how long to wait for the next event; by default forever, but 60s in a procedure" },
 })
 
 module.method("Cluster", { "watch",
@@ -49,13 +50,15 @@ module.method("Cluster", { "watch",
       end
     end
     return function()
-      local ok, event = raw_pcall(waiting.deadline, options.timeout, next_event)
+      local timeout = default_timeout.of_following(options)
+      if not timeout then return next_event() end
+      local ok, event = raw_pcall(waiting.deadline, timeout, next_event)
       if ok then return event end
       if native.is_stop(event) or not native.is_error(event) or event.code ~= "deadline.exceeded" then
         raw_error(event, 0)
       end
       raw_error(native.new_error("k8s.timeout", "no event of " .. name .. " within "
-        .. native.duration_text(options.timeout), { target = cluster.name }), 0)
+        .. native.duration_text(timeout), { target = cluster.name }), 0)
     end
   end,
 })

@@ -1,6 +1,7 @@
 -- Sets and removes the primary of a replica, in each server's dialect.
 local native = ...
 
+local default_timeout = native.internal("default_timeout")
 local gtid = native.internal("mysql/gtid")
 local relay_log = native.internal("mysql/relay_log")
 local replication = native.internal("mysql/replication")
@@ -69,7 +70,7 @@ local function prepare(db, options)
     end
   end
   return server, function(sql, values)
-    db:execute(sql, values, { repeatable = true, timeout = options.timeout })
+    db:execute(sql, values, default_timeout.keep_usual { repeatable = true, timeout = options.timeout })
   end, statuses
 end
 

@@ -1,6 +1,7 @@
 -- Starts and stops the threads of a replica.
 local native = ...
 
+local default_timeout = native.internal("default_timeout")
 local gtid = native.internal("mysql/gtid")
 local relay_log = native.internal("mysql/relay_log")
 local replication = native.internal("mysql/replication")
@@ -162,7 +163,7 @@ local function end_partial_transaction(db, server, options)
     local id = tonumber(threads[1].id)
     obstacle = "KILL would end it sooner, but is not in the saved plan"
     if not may_kill(id) then return end
-    db:execute("KILL " .. id, nil, { repeatable = true, timeout = options.timeout })
+    db:execute("KILL " .. id, nil, default_timeout.keep_usual { repeatable = true, timeout = options.timeout })
     is_stuck = false
   end, { "mysql.access", "mysql.statement", "wait.timeout" })
   if is_stuck then
@@ -186,7 +187,8 @@ local function stop(db, server, options, statuses)
     if may_be_partial then end_partial_transaction(db, server, options) end
   end
   local result = db:execute(replication.thread_statement(server, "STOP", options.thread,
-    channel_of(db, server, options, status, statuses)), nil, { repeatable = true, timeout = options.timeout })
+    channel_of(db, server, options, status, statuses)), nil,
+    default_timeout.keep_usual { repeatable = true, timeout = options.timeout })
   if native.is_plan() then return nil end
   -- The only sign that a connection with a name was meant.
   for _, warning in ipairs(denied and not options.channel and result.warnings or {}) do
@@ -225,7 +227,7 @@ replication.add_method { "start_replica",
     if status and not options.discard_relay_log then guard_start(db, server, status, options) end
     local channel = channel_of(db, server, options, status)
     db:execute(replication.thread_statement(server, "START", options.thread, channel), nil,
-      { repeatable = true, timeout = options.timeout })
+      default_timeout.keep_usual { repeatable = true, timeout = options.timeout })
   end,
 }
 

@@ -2,6 +2,7 @@
 local native = ...
 
 local declare = native.internal("declare")
+local default_timeout = native.internal("default_timeout")
 local replication = native.internal("mysql/replication")
 
 local module = declare.module("mysql", "MySQL and MariaDB: queries, changes, replication")
@@ -216,7 +217,7 @@ end
 ---@return table result
 local function set(db, scope, name, value, literal, options)
   return db:execute(("SET %s %s = %s"):format(scope, name, literal or "?"), not literal and { value } or nil,
-    { repeatable = true, timeout = options.timeout })
+    default_timeout.keep_usual { repeatable = true, timeout = options.timeout })
 end
 
 ---@param db table

@@ -173,7 +173,7 @@ class Follower {
 
 Stream<JobLine> Job::follow(FollowOptions options) const {
   auto follower = std::make_shared<Follower>(connection_, name_, as_owner(), options);
-  return Stream<JobLine>([follower](Call& call) { return follower->next(call); });
+  return Stream<JobLine>([follower](Call& call) { return follower->next(call); }, !options.timeout);
 }
 
 RunOptions run_options_of(const JobOptions& options) {

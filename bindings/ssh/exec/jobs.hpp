@@ -61,11 +61,12 @@ OPSHOST_RECORD(JobWaitOptions, "Options for waiting for a job", (timeout, "timeo
                (max_output, "limit for each output, in bytes; of a longer stdout, only `stdout_tail` can be read"))
 
 struct FollowOptions {
-  Duration timeout = std::chrono::seconds(60);
+  std::optional<Duration> timeout{};
   Duration every = std::chrono::milliseconds(500);
 };
 OPSHOST_RECORD(FollowOptions, "Options for following a job",
-               (timeout, "timeout for each line; the job continues after it"), (every, "time between two polls"))
+               (timeout, "timeout for each line; by default none, but 60s in a procedure. The job continues after it"),
+               (every, "time between two polls"))
 
 struct JobLine {
   std::string stream{};

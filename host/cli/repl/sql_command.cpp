@@ -69,7 +69,7 @@ Command sql_command(const Modules& modules) {
        [options](const std::string&) { options->diff = true; }},
       {"--max-rows", "N", "rows for each host (1000; all for JSON and CSV)",
        [options](const std::string& count) { options->max_rows = count; }},
-      {"--timeout", "TIME", "how long a statement may take (60s)",
+      {"--timeout", "TIME", "how long a statement may take (a read 60s, a change 1h)",
        [options](const std::string& time) { options->timeout = time; }},
       {"--yes", "", "do not ask before a change in production", [options](const std::string&) { options->yes = true; }},
   };

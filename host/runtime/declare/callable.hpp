@@ -70,6 +70,10 @@ void refuse_stdout_file_of_read(Effect effect, const std::optional<std::string>&
 /// The timeout of a command whose options are at this stack index. `usual`: its timeout outside of a step.
 /// `has_connection_default`: the script has given its connection a timeout.
 Duration timeout_of_command(lua_State* state, int options, Effect effect, Duration usual, bool has_connection_default);
+/// The same for an SQL statement that changes something, if neither its call nor its connection has a timeout.
+Duration timeout_of_statement(lua_State* state, int options, Duration usual);
+/// True in a plain script, `eval` and the prompt, where some default timeouts are longer.
+bool is_outside_of_procedure(const Context& context);
 /// True if the live progress shows the last output line of a command that begins now.
 bool shows_last_line(lua_State* state, Effect effect);
 
@@ -149,9 +153,11 @@ struct CallOptions {
   Duration grace{};
   std::optional<Duration> timeout{};
   bool repeatable = false;
+  bool is_statement = false;  ///< the record has the constant kOfStatement: see timeout_of_statement
 
   template <class Param>
   void add([[maybe_unused]] const Param* param) {
+    if constexpr (requires { Param::kOfStatement; }) is_statement = true;
     if constexpr (requires { Duration(param->grace); }) {
       if (param != nullptr) grace += param->grace;
     }
@@ -357,6 +363,10 @@ class WaitingCallable final : public Callable {
     if (!known) return answer_with_unknown_argument(state, *this);
     const auto handles = default_timeout_of(operation->target().self);
     auto limit = reserved.limit(*this, handles);
+    if (reserved.is_statement && !reserved.timeout && !handles) {
+      const int last = static_cast<int>(Target<F>::Indexes::size()) + (Target<F>::is_method ? 1 : 0);
+      limit = timeout_of_statement(state, last, limit.value_or(Duration{}));
+    }
     // The intent keeps the options as the script gave them.
     if constexpr (kRunsCommand<typename Signature<F>::Params>) {
       auto& options = std::get<1>(params);

@@ -40,6 +40,21 @@ Duration timeout_of_command(lua_State* state, int options, Effect effect, Durati
                                  effect != Effect::observe && !has_connection_default);
 }
 
+Duration timeout_of_statement(lua_State* state, int options, Duration usual) {
+  // A helper such as set_global keeps its own default (stdlib/internal/default_timeout.lua).
+  if (lua_type(state, options) == LUA_TTABLE && luaL_getmetafield(state, options, "__usual_timeout") != 0) {
+    lua_pop(state, 1);
+    return usual;
+  }
+  return is_outside_of_procedure(context_of(state)) ? kTimeoutOfChange : usual;
+}
+
+bool is_outside_of_procedure(const Context& context) {
+  // A plan has no run, and the hook `on_finish` has no `uses`.
+  const auto* scope = context.scheduler->current_scope();
+  return context.run == nullptr && (scope == nullptr || !scope->uses);
+}
+
 bool shows_last_line(lua_State* state, Effect effect) {
   const auto* scope = context_of(state).scheduler->current_scope();
   if (scope == nullptr || !scope->step || scope->step->is_whole) return false;

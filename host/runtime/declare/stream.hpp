@@ -100,7 +100,7 @@ int StreamStep<T>::call(lua_State* state) {
   // Drop the two values that `for` passes; they are not arguments.
   lua_settop(state, 0);
   const auto operation = std::make_shared<Operation>(context_of(state), this->shared_from_this());
-  operation->begin(timeout);
+  operation->begin(stream_.waits_for_news() && is_outside_of_procedure(context_of(state)) ? std::nullopt : timeout);
   return kPark;
 }
 

@@ -55,6 +55,8 @@ Duration command_timeout(Duration usual, bool is_plain_change, const Context* co
   return default_command_timeout(context->scheduler->current_scope(), usual, is_plain_change);
 }
 
+bool has_no_procedure(const Context* context) { return is_outside_of_procedure(*context); }
+
 void plan_unknown(const std::string& path, const RawValue& stop) {
   const auto message = to_error(stop.state, stop.index).message();
   // An error of Lua itself is a text.
@@ -190,6 +192,7 @@ void declare_gate_natives(Module& natives) {
   natives.observe("is_observe_only", is_observe_only, {}, "True if changes are refused");
   natives.observe("command_timeout", command_timeout, {{"usual"}, {"is_plain_change"}},
                   "The default timeout of a command in the current step");
+  natives.observe("is_outside_of_procedure", has_no_procedure, {}, "True in a plain script, eval and the prompt");
   natives.observe("plan_unknown", plan_unknown, {{"path"}, {"stop"}},
                   "List an unknown that ends this step, group or item, but not the whole plan");
   natives.observe(

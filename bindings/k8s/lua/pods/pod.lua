@@ -2,6 +2,7 @@
 local native = ...
 
 local change = native.internal("k8s/changes/change")
+local default_timeout = native.internal("default_timeout")
 local handles = native.internal("k8s/handles")
 local kinds = native.internal("k8s/kinds")
 local module = native.internal("k8s/records")
@@ -99,7 +100,7 @@ module.record("LogOptions", "Options for reading logs", {
   { "follow", "boolean", "true: follow new lines until the container ends", default = false },
   { "since", "duration", "only lines of the last \"10m\", or from a time on, in seconds since 1970" },
   { "tail", "integer", "at most this number of lines, from the end" },
-  { "timeout", "duration", "timeout for the next line", default = "60s" },
+  { "timeout", "duration", "timeout for the next line: 60s by default; with `follow`, only in a procedure" },
 })
 
 local PAUSE = 0.5
@@ -208,6 +209,9 @@ end
 --- An iterator of lines {text, time}. A followed log goes on where the connection ended, or the node changed the file.
 function pods.logs(self, options)
   local object, container = handles.state_of(self), pods.container_of(preview.current(self, "read"), options)
+  local timeout = options.timeout or default_timeout.USUAL
+  local for_line = timeout
+  if options.follow then for_line = default_timeout.of_following(options) end
   -- `last` is the time of the last line, `told` the texts of that time.
   local stream, last, told, is_again = nil, nil, {}, false
   -- A log is asked for by whole seconds, so its last lines come again.
@@ -219,14 +223,16 @@ function pods.logs(self, options)
   end
   local function open()
     return requests.read_with(requests.send, object.cluster, "lines", self, log_path(object, options, container, last),
-      { timeout = options.timeout, accept = "*/*" })
+      { timeout = for_line, accept = "*/*" })
   end
   return function()
     stream = stream or open()
     -- `no_log`: what the node has said instead of a line.
-    local give_up, no_log = native.now() + options.timeout, nil
+    local give_up, no_log = native.now() + (for_line or math.huge), nil
     while true do
       local ok, text = raw_pcall(stream)
+      -- A followed log is opened again by the next call, also after a timeout.
+      if not ok and options.follow then stream, is_again = nil, last ~= nil end
       if not ok then check_lost(text, options) end
       local line = ok and text and line_of(text)
       local is_gone = line and tells_of_no_log(line)
@@ -247,7 +253,7 @@ function pods.logs(self, options)
           return nil
         end
         is_again = last ~= nil
-        local again = reopen(self, open, options.timeout, container)
+        local again = reopen(self, open, timeout, container)
         if not again then
           if ok then return nil end
           requests.fail(object.cluster, "not_found", handles.name_of(object)
@@ -256,7 +262,7 @@ function pods.logs(self, options)
         stream = again
         if native.now() >= give_up then
           requests.fail(object.cluster, "timeout", ("no line of %s within %s%s"):format(handles.name_of(object),
-            native.duration_text(options.timeout), no_log and "; its node says: " .. no_log or ""))
+            native.duration_text(timeout), no_log and "; its node says: " .. no_log or ""))
         end
       end
     end

@@ -4,6 +4,7 @@
 -- two calls of the iterator. A deadline of the script ends them too, so each call begins those again that are not done.
 local native = ...
 
+local default_timeout = native.internal("default_timeout")
 local documents = native.internal("k8s/documents")
 local handles = native.internal("k8s/handles")
 local kinds = native.internal("k8s/kinds")
@@ -179,7 +180,8 @@ end
 
 --- The next line, or nil at the end.
 local function next_line(self, workload)
-  local give_up = native.now() + self.options.timeout
+  local timeout = default_timeout.of_following(self.options)
+  local give_up = native.now() + (timeout or math.huge)
   while true do
     local latch = self.came.latch  -- taken before the look, which may wait
     if self.failure then raw_error(self.failure, 0) end
@@ -196,9 +198,9 @@ local function next_line(self, workload)
     local left = give_up - native.now()
     if left <= 0 then
       raw_error(native.new_error("k8s.timeout", ("no line of %s within %s"):format(handles.name_of(
-        handles.state_of(workload)), native.duration_text(self.options.timeout)), { target = self.cluster.name }), 0)
+        handles.state_of(workload)), native.duration_text(timeout)), { target = self.cluster.name }), 0)
     end
-    waits.within(left, native.wait_latch, latch, "a line of the logs")
+    waits.within(math.min(left, SILENCE), native.wait_latch, latch, "a line of the logs")
   end
 end
 
