@@ -2,6 +2,7 @@
 local lab = require "bindings.docker.lab.support"
 local machine = require "local"
 local ops = require "ops"
+local silence = require "support.silence"
 local t = require "testing"
 local test = t.test
 
@@ -153,4 +154,18 @@ test("events go on when the engine was restarted, and say what was missed", func
     if event.type == "gap" then gap = event.gap end
   end
   t.truthy(gap and gap.to >= gap.from and #gap.why > 0, "gap")
+end)
+
+test("a plain script follows a quiet log or events without a timeout, and a procedure for a minute", function()
+  lab.with_container({ command = { "sh", "-c", "echo up; sleep 1000" } }, function(container)
+    for _, call in ipairs { "container(%q):logs { follow = true, %s }",
+      "events { container = %q, event = 'start', since = '1h', %s }" } do
+      local function outcome(option, how)
+        return silence.outcome(("local more = require('docker').connect(%q):" .. call .. " more() return more")
+          :format(lab.endpoint, container:id(), option), how)
+      end
+      t.equal({ outcome "", outcome "timeout = '5m'", outcome("", { uses = "docker" }) },
+        { silence.ENDLESS, "docker.timeout after 5 min", "docker.timeout after 1 min" })
+    end
+  end)
 end)

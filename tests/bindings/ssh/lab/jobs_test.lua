@@ -2,6 +2,7 @@
 local lab = require "bindings.ssh.lab.support"
 local machine = require "local"
 local ops = require "ops"
+local silence = require "support.silence"
 local t = require "testing"
 local test = t.test
 
@@ -309,4 +310,17 @@ test("a wait that its own timeout ends says so, whatever it was at", function()
   local job = host:start_job(unique "long", { "sleep", "1000" })
   t.raises("wait.timeout", nil, function() job:wait_exited { timeout = "300ms", every = "10s" } end)
   job:stop()
+end)
+
+test("a plain script follows a quiet job without a timeout", function()
+  local key = unique "quiet"
+  local job = host:start_job(key, ops.shell "echo up; sleep 1000")
+  local function outcome(options)
+    return silence.outcome(("local more = require('ssh').connect { host = '127.9.0.1', port = %s, known_hosts = %q, "
+      .. "user = %q, key = %q }:job(%q):follow %s more() return more"):format(lab.env "LAB_SSH_PORT",
+      lab.env "LAB_SSH_KNOWN_HOSTS", lab.env "LAB_SSH_KEY_USER", lab.env "LAB_SSH_KEY", key, options))
+  end
+  t.equal({ outcome "{}", outcome "{ timeout = '5m' }" }, { silence.ENDLESS, "ssh.timeout after 5 min" })
+  job:stop()
+  job:delete()
 end)

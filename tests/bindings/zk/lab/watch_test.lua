@@ -1,5 +1,6 @@
 -- Watches: what happens to a node, in order, and what may have been missed.
 local ops = require "ops"
+local silence = require "support.silence"
 local support = require "bindings.zk.lab.support"
 local t = require "testing"
 local test = t.test
@@ -123,4 +124,13 @@ test("wait_node that waits in vain says what it saw", function()
         z:wait_node(root, function() end)
       end)
   end)
+end)
+
+test("a plain script watches a quiet node without a timeout, and a procedure for a minute", function()
+  local function outcome(options, how)
+    return silence.outcome(("local more = require('zk').connect { hosts = %q }:watch('/quiet', %s) more() return more")
+      :format(support.hosts, options), how)
+  end
+  t.equal({ outcome "{}", outcome "{ timeout = '5m' }", outcome("{}", { uses = "zk" }) },
+    { silence.ENDLESS, "zk.timeout after 5 min", "zk.timeout after 1 min" })
 end)

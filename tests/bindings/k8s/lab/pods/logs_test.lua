@@ -1,5 +1,6 @@
 -- Logs of pods, from a real kubelet.
 local ops = require "ops"
+local silence = require "support.silence"
 local support = require "bindings.k8s.lab.support"
 local t = require "testing"
 local test = t.test
@@ -139,5 +140,30 @@ test("a followed log goes on while its iterator waits, although no variable hold
       group:spawn(function() t.equal(table.remove(kept)().text, "up") end)
       group:spawn(function() collectgarbage() end)
     end)
+  end)
+end)
+
+test("a plain script follows quiet logs and watches without a timeout, and a procedure for a minute", function()
+  support.in_namespace(function(cluster, namespace)
+    local workload = support.workload("StatefulSet", "quiet", { replicas = 1, image = IMAGE })
+    workload.spec.template.spec.containers[1].command = { "sh", "-c", "echo up; sleep 1000" }
+    workload.spec.template.spec.terminationGracePeriodSeconds = 1
+    cluster:create(workload)
+    cluster:wait_exists("pod", "quiet-0")
+    cluster:pod("quiet-0"):wait_ready()
+    for _, call in ipairs { "pod('quiet-0'):logs { follow = true, %s }",
+      "statefulset('quiet'):logs { follow = true, %s }", "watch('pods', { %s })" } do
+      local function outcome(option, how)
+        return silence.outcome(("local more = require('k8s').connect { kubeconfig = %q, context = 'admin', "
+          .. "namespace = %q }:" .. call .. " more() return more"):format(support.kubeconfig, namespace, option), how)
+      end
+      t.equal({ call, outcome "", outcome "timeout = '2m'", outcome("", { uses = "k8s" }) },
+        { call, silence.ENDLESS, "k8s.timeout after 2 min", "k8s.timeout after 1 min" })
+    end
+    local lines = cluster:pod("quiet-0"):logs { follow = true, timeout = "2s" }
+    t.equal(lines().text, "up")
+    t.raises("k8s.timeout", nil, lines)
+    cluster:pod("quiet-0"):run(ops.shell "echo again >/proc/1/fd/1")
+    t.equal(lines().text, "again")
   end)
 end)
