@@ -1,4 +1,5 @@
 -- Shell functions that read a dump where it is, as a stream.
+local native = ...
 
 -- `read_dump FILE` sets $facts to lines of the form "NAME VALUE", and `fact NAME` prints the values:
 --
@@ -13,8 +14,8 @@
 --   drop LINE NAME            with $replace: the first CREATE DATABASE of each database but the server's own
 --   not_created NAME          with $replace: it has tables for a database before it creates it; "-": for no database
 --   restarts LINE             with $replace: another dump begins there, although the one before it has not ended
---   foreign LINE NAME         the first statement for another database than $only_database, or trigger or sequence
---                             outside of the current one, which is $database at first
+--   foreign LINE NAME         the first statement for another database than $only_database, or else than the current
+--                             one, which is $database at first; `qualified yes`: it is in a name (qualifiers.lua)
 --   position PRODUCT GTIDS    also from a comment; `late yes`: it comes after the tables; `history GTIDS`
 --   unlogged yes              it switches the binary log off; `switch LINE`: in a line that has nothing else;
 --                             `inseparable yes`: in another line
@@ -78,6 +79,7 @@ read_dump() {
   facts=$({ unpack <"$1" || printf '\n%s\n' '-- opshost: damaged'; } |
     only_database=${only_database:-} database=${database:-} stop_at=${stop_at:-0} compact=${compact:-} \
     replace=${replace:-} awk '
+]==] .. native.internal("mysql/dump/qualifiers") .. [==[
     function name_in(text) { match(text, /`([^`]|``)*`/); return substr(text, RSTART, RLENGTH) }
     function once(line) { if (!(line in told)) { told[line]; print line } }
     function unquoted(name,  quote) {
@@ -160,7 +162,7 @@ read_dump() {
       is_dump = is_compact = ENVIRON["compact"] != ""
     }
     stop_at && NR > stop_at { exit }
-    { size = length($0); if (tail) tail += size + 1 }
+    { size = length($0); if (tail) tail += size + 1; if (!stop_at) note_qualifiers($0) }
     is_compact && size > 1 { ends_statement = substr($0, size - 1) ~ /;\r?$/ }
     /^[(]/ || /^INSERT INTO / { if (is_dump && size > longest) { longest = size; longest_at = NR } }
     versions_from && index($0, "\0472038-01-19 03:14:07.999999\047") { has_2038 = 1 }
@@ -229,12 +231,6 @@ read_dump() {
     is_dump && /^\/\*!5[0-9]* SET sql_mode += \047[A-Z0-9_,]+\047/ { once("setting sql_mode = " $5) }
     is_dump && (in_table || /^CREATE DATABASE / || /^\/\*!5[0-9]* SET collation_connection /) { note_collations($0) }
     is_dump && /^ALTER DATABASE / { concerns(database_in(substr($0, 16)), only) }
-    # A trigger is dumped as it was written, so its name may include its database.
-    is_dump && /^\/\*!50003 CREATE/ && match(tolower($0), /\/\*!50003 trigger +(if not exists +)?/) {
-      rest = substr($0, RSTART + RLENGTH)
-      if (match(rest, /^(`([^`]|``)+`|"[^"]+"|[^ \t`".]+)[ \t]*[.]/))
-        concerns(database_in(substr(rest, 1, RLENGTH - 1)), used)
-    }
     is_dump && in_routine { next }
     replaces && is_dump && /^CREATE DATABASE [^`;]*`.*`/ { note_creation(unquoted(name_in($0))) }
     replaces && /^(DROP TABLE|CREATE TABLE) / && !(used in created) && !is_system(used) {
@@ -264,13 +260,7 @@ read_dump() {
       next
     }
     # MariaDB refuses rows for a locked table whose default uses a sequence, which the lock does not cover.
-    in_table && match($0, /[ (](nextval|lastval|setval)[(]`/) {
-      with_sequence = table
-      # The default names its database, so a copy would use up the sequence of the original.
-      named = database_in(substr($0, RSTART + RLENGTH - 1))
-      if (!has_use && after ~ /^[.]`/ && name_in(after) in sequences) concerns(named, used)
-    }
-    is_dump && /^CREATE SEQUENCE / { sequences[name_in($0)] }
+    in_table && /[ (](nextval|lastval|setval)[(]`/ { with_sequence = table }
     with_sequence != "" && $0 == "LOCK TABLES " with_sequence " WRITE;" { print "repair " NR "s/^/-- /" }
     in_table && /^  `/ {
       columns[++count] = name_in($0)
@@ -284,6 +274,7 @@ read_dump() {
     }
     /^[)]/ { in_table = 0 }
     END {
+      end_qualifiers()
       if (tail && tail <= 256 || ends_statement && !has_header) print "complete yes"
       if (has_header) print "header yes"
       if (is_dump && is_crlf) print "crlf yes"

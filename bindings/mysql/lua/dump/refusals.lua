@@ -44,6 +44,11 @@ return {
   end,
   [75] = function(result, options, database)
     local line, name = said(result, "foreign"):match("^(%d+) (.*)$")
+    if said(result, "qualified") then
+      return "mysql.other_database", ("has a name in the database %q in line %s, so restoring it into %q could change "
+        .. "or read %q"):format(name, line, database, name), ("Remove %q from the dump's qualified names, also in "
+        .. "triggers, routines, events and views"):format(name)
+    end
     return "mysql.other_database", ("names the database %q in line %s, and would change it instead of %q")
       :format(name, line, database), ("For a copy, remove the name there; a dump without `databases` has no USE. To "
       .. "change %q, %s"):format(name, options.database and "remove the option `database`"

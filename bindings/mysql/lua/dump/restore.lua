@@ -14,7 +14,7 @@ local fail, said = client.fail, client.said
 local SCRIPT = native.internal("mysql/dump/large_values") .. native.internal("mysql/dump/restore_script")
 
 module.record("RestoreOptions", "How to restore", {
-  { "database", "string", "the only database to restore into; a dump that names another one (USE) is refused. Default: "
+  { "database", "string", "the only database to restore into; a dump that names another one is refused. Default: "
     .. "the connection's, except for a seed. Without either, those that the dump names" },
   { "replace", "boolean", "true: drop each database that the dump creates before loading it, so that newer tables are "
     .. "removed too. Nothing is dropped until all checks have passed; only `sha256` finds all damage in a plain "
@@ -57,7 +57,8 @@ module.error("mysql.incomplete_dump", "a dump is incomplete, or has another size
 module.error("mysql.incompatible_dump", "the server would refuse a part of the dump; nothing was sent",
   "change the dump, the server's setting or the account, as the message says")
 module.error("mysql.other_database", "the dump changes another database than the selected one; nothing was sent",
-  "for a copy, dump without `databases`; to restore the databases that the dump names, connect without `database`")
+  "for a copy, dump without `databases`, and remove the original's name from triggers, routines, events and views; to "
+    .. "restore the databases that the dump names, connect without `database`")
 module.error("mysql.cannot_seed", "the dump has no position for this server, or the server is in use; nothing was sent",
   "dump with `position = true`; call reset_replica() first; pass `discard_history = true` to replace a server's GTIDs")
 module.error("mysql.has_replicas", "the dump bypasses the binary log, so replicas would differ; nothing was sent",

@@ -25,7 +25,7 @@ if [ -n "$sum" ]; then
   [ "${read%% *}" = "$(printf %s "$sum" | tr A-F a-f)" ] || { echo "sum ${read%% *}"; exit 71; }
 fi
 refuse() { printf '%s\n' "$2"; exit "$1"; }
-[ -z "$(fact foreign)" ] || refuse 75 "foreign $(fact foreign)"
+[ -z "$(fact foreign)" ] || refuse 75 "$(printf '%s\n' "$facts" | grep -E '^(foreign|qualified) ')"
 if [ -n "$replace" ]; then
   [ -z "$(fact restarts)" ] || refuse 86 "restarts $(fact restarts | head -n 1)"
   # mysqldump escapes NUL bytes. A crash or a sparse copy leaves them in place of the data.

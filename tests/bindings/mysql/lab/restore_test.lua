@@ -66,6 +66,38 @@ test("a copy creates no trigger in the original database", function()
   mysql.restore(db, path)
 end)
 
+test("a copy does not reach the original through a trigger, routine, event or view", function()
+  for _, definition in ipairs {
+    "CREATE TRIGGER sold AFTER INSERT ON t FOR EACH ROW DELETE FROM %sshop WHERE shop.id = NEW.id",
+    "CREATE PROCEDURE purge_all() DELETE shop FROM t JOIN %sshop ON shop.id = t.id",
+    "CREATE EVENT nightly ON SCHEDULE EVERY 1 DAY DISABLE DO DELETE FROM %sshop",
+  } do
+    for _, qualifier in ipairs { "", "shop." } do
+      local db = shop()
+      sql("PRIMARY", "USE shop; CREATE TABLE shop (id INT, note TEXT); INSERT INTO shop VALUES (1, 'FROM shop.t'); "
+        .. "CREATE VIEW v AS SELECT s.id FROM shop s, t; " .. definition:format(qualifier))
+      mysql.dump(db, path)
+      if qualifier == "" then
+        mysql.restore(database("stage"), path)
+        t.equal(count("stage.v"), 2)
+      else
+        t.equal((refused("mysql.other_database", database("stage")):gsub("line %d+", "line N")),
+          ('the dump %q has a name in the database "shop" in line N, so restoring it into "stage" could change or read '
+            .. '"shop"; nothing was sent. Remove "shop" from the dump\'s qualified names, also in triggers, routines, '
+            .. "events and views"):format(path))
+        t.equal(sql("PRIMARY", "SHOW TABLES FROM stage"), "")
+      end
+      mysql.restore(db, path)
+    end
+  end
+  local db = shop()
+  database("common", "CREATE TABLE c (id INT); CREATE VIEW shop.v AS SELECT t.id FROM shop.t, c")
+  mysql.dump(db, path)
+  refused("mysql.other_database", database("stage"))
+  mysql.restore(db, path)
+  sql("PRIMARY", "DROP VIEW shop.v; DROP DATABASE common")
+end)
+
 test("a restored table leaves the routines and events of its database alone", function()
   local db = shop()
   sql("PRIMARY", "USE shop; CREATE FUNCTION rate() RETURNS INT DETERMINISTIC RETURN 1; "
