@@ -1,6 +1,7 @@
 #include "host/cli/run/advice.hpp"
 
 #include "host/cli/run/message_words.hpp"
+#include "host/runtime/base/os/address_limit.hpp"
 #include "host/runtime/base/shown_detail.hpp"
 #include "host/runtime/declare/declared_advice.hpp"
 #include "host/runtime/journal/run_journal.hpp"
@@ -40,6 +41,8 @@ std::string advice_about_exit(const Error& error) {
 
 /// The declared advice, unless it is not true of this error or this run.
 std::string fitting(const ErrorInfo& declared, const Error& error, journal::RunJournal* run) {
+  if (const auto& limit = lowering_address_limit(); limit && error.code() == "script.memory")
+    return "raise `" + *limit + "` first, which allows less than --memory does";
   if (auto other = advice_about_exit(error); !other.empty()) return other;
   if (run == nullptr || !advises_resume(declared)) return advice_of(declared);
   const auto& history = run->history();

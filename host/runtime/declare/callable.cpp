@@ -51,6 +51,8 @@ int guarded_call(lua_State* state, Callable& callable) {
     return push_raised_unknown(state, unknown);
   } catch (const Error& error) {
     return push_raised(state, error, callable);
+  } catch (const std::bad_alloc&) {
+    return push_raised(state, Error("script.memory", "the system refuses more memory"), callable);
   } catch (const std::exception& unexpected) {
     return push_raised(state,
                        Error("internal.exception", std::string("unexpected: ") + unexpected.what() +

@@ -23,6 +23,8 @@ namespace {
 
 Error error_from(const std::exception& failure) {
   if (const auto* known = dynamic_cast<const Error*>(&failure)) return *known;
+  if (dynamic_cast<const std::bad_alloc*>(&failure) != nullptr)
+    return {"script.memory", "the system refuses more memory"};
   return {"internal.exception",
           std::string("unexpected: ") + failure.what() + "; this is a defect of opshost, please report it"};
 }
@@ -148,7 +150,8 @@ Awaitable<void> Operation::attempt() {
   } catch (const std::exception& failure) {
     error_ = std::make_unique<Error>(error_from(failure));
     // After an unexpected exception the change may have been applied.
-    if (error_->code() == "internal.exception") error_->set_maybe_applied(changes() && begun_);
+    if (error_->code() == "internal.exception" || error_->code() == "script.memory")
+      error_->set_maybe_applied(changes() && begun_);
   }
   apply_stop_reason();
   if (error_->op().empty()) error_->set_op(info_.qualified());

@@ -79,6 +79,20 @@ if ((free > 10 ** 9)); then
   echo "# a sanitizer takes terabytes of addresses: not looked at where they are limited"
 else
   limited=$(ulimit -v 900000 && "$OPSHOST" eval "$addresses")
+  cat >hungry.lua <<'LUA'
+return require("ops.procedure").define { summary = "x", uses = { ["local"] = "change" }, run = function(ctx)
+  ctx:step("first", { run = function() require("local").write_file("made", "") end })
+  for i = 1, 1e9 do package.loaded[i] = ("x"):rep(1e5) .. i end
+end }
+LUA
+  # From too little to start a thread, up to enough for the step.
+  for kilobytes in $(seq $((limited - 24000)) 8000 $((limited + 72000))); do
+    status=0
+    (ulimit -v "$kilobytes" && OPSHOST_STATE=$PWD/state$kilobytes exec "$OPSHOST" run hungry.lua) 2>refused || status=$?
+    holds "ulimit -v $kilobytes is no crash: $(cat refused)" test "$status" -lt 128
+  done
+  holds "the advice names the limit" \
+    grep -qxF "What to do: raise \`ulimit -v $kilobytes\` first, which allows less than --memory does." refused
   holds "none are reserved where they are limited" test "$limited" -lt 500000
   if (($(cat /proc/sys/vm/overcommit_memory) != 2)); then
     holds "some are where they are not" test "$free" -gt "$((limited + 500000))"

@@ -7,7 +7,12 @@
 
 #include <algorithm>
 #include <array>
+#include <exception>
 #include <initializer_list>
+#include <new>
+#include <system_error>
+
+#include "host/runtime/base/exit_codes.hpp"
 
 namespace opshost {
 
@@ -28,6 +33,7 @@ struct CrashFacts {
   int terminal = -1;
   termios terminal_mode{};
   std::array<char, 128> run{};  ///< ends with a zero byte
+  std::terminate_handler usual_terminate = nullptr;
 };
 CrashFacts crash_facts;
 
@@ -43,24 +49,51 @@ void write_in_crash(std::initializer_list<std::string_view> parts) {
 /// In the background the terminal belongs to the shell.
 bool owns_terminal(int descriptor) { return ::tcgetpgrp(descriptor) == ::getpgrp(); }
 
-void explain_crash(int number) {
+void write_last_words(std::initializer_list<std::string_view> parts) {
   if (owns_terminal(crash_facts.terminal)) ::tcsetattr(crash_facts.terminal, TCSANOW, &crash_facts.terminal_mode);
   // Shows the cursor, and ends the bracketed paste mode of the prompt.
   if (owns_terminal(STDERR_FILENO)) write_in_crash({"\x1b[?25h\x1b[?2004l\r\n"});
-  write_in_crash({"opshost: crashed: ", std::ranges::find(kCrashSignals, number, &CrashSignal::number)->cause,
-                  ". This is a bug in opshost.\n"
-                  "Please report it with the lines above, the command line, and the output of `opshost version`.\n"});
+  write_in_crash(parts);
   if (const std::string_view run = crash_facts.run.data(); !run.empty()) {
     write_in_crash({"The journal of the run is kept, and a procedure can be resumed.\n  what was done: opshost show ",
                     run, "\n  to continue: opshost resume ", run, "\n"});
   }
+}
+
+void explain_crash(int number) {
+  write_last_words({"opshost: crashed: ", std::ranges::find(kCrashSignals, number, &CrashSignal::number)->cause,
+                    ". This is a bug in opshost.\n"
+                    "Please report it with the lines above, the command line, and the output of `opshost version`.\n"});
   // SA_RESETHAND has restored the default action.
   (void)::raise(number);
+}
+
+/// What the system has refused, if that is the cause of the uncaught exception; else empty.
+std::string_view refused_resource() {
+  try {
+    if (const auto uncaught = std::current_exception()) std::rethrow_exception(uncaught);
+  } catch (const std::bad_alloc&) {
+    return "more memory; free some, or raise `ulimit -v` and `ulimit -d`";
+  } catch (const std::system_error& failure) {
+    if (failure.code() == std::errc::resource_unavailable_try_again)
+      return "another thread; raise `ulimit -v`, `ulimit -d` or `ulimit -u`";
+  } catch (...) {
+    return {};
+  }
+  return {};
+}
+
+[[noreturn]] void explain_uncaught() {
+  const auto refused = refused_resource();
+  if (refused.empty()) crash_facts.usual_terminate();
+  write_last_words({"opshost: stopped, because the system refuses it ", refused, "\n"});
+  ::_exit(static_cast<int>(ExitCode::script_error));
 }
 
 }  // namespace
 
 void explain_crashes() {
+  crash_facts.usual_terminate = std::set_terminate(explain_uncaught);
   for (const int descriptor : {STDIN_FILENO, STDERR_FILENO}) {
     if (!owns_terminal(descriptor) || ::tcgetattr(descriptor, &crash_facts.terminal_mode) != 0) continue;
     crash_facts.terminal = descriptor;

@@ -7,7 +7,8 @@
 namespace opshost {
 
 /// From now on a crash restores the terminal and prints the message. The process still dies of its signal, so that a
-/// core dump is written. Call it before any thread starts.
+/// core dump is written. A lack of memory or threads is no bug, and ends it with an exit code. Call it before any
+/// thread starts.
 void explain_crashes();
 
 /// Removes the signals that explain_crashes() handles.

@@ -4,6 +4,7 @@
 #include <cstdlib>
 #include <cstring>
 
+#include "host/runtime/base/os/address_limit.hpp"
 #include "host/runtime/lua/interrupt.hpp"
 #include "host/runtime/lua/memory/small_blocks.hpp"
 
@@ -26,7 +27,10 @@ constexpr std::size_t kSpareMapped = std::size_t{8} << 20U;
 }  // namespace
 
 Allocator::Allocator(Vm& vm, Size limit)
-    : vm_(vm), small_(std::make_unique<SmallBlocks>()), limit_(limit.bytes), collect_at_(limit_ / 2) {}
+    : vm_(vm),
+      small_(std::make_unique<SmallBlocks>()),
+      limit_(within_address_limit(limit.bytes)),
+      collect_at_(limit_ / 2) {}
 
 Allocator::~Allocator() = default;
 
