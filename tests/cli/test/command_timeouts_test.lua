@@ -43,3 +43,21 @@ gives_up("a step raises the connection's", LONG, connected 'timeout = "5m"' .. '
 gives_up("a helper gets an hour", "", restart("host", "nil"), HOUR)
 gives_up("a step raises that of a helper", 'timeout = "2h",', restart(connected 'as_user = "root"', "{}"), 2 * HOUR)
 gives_up("the helper's own timeout wins", LONG, restart("host", '{ timeout = "60s" }'), MINUTE)
+
+t.test("a mocked plain script waits as long as a real one", function(site)
+  local function script(text)
+    local path = procedures.write ""
+    require("local").write_file(path, text)
+    return path
+  end
+  site:at("ensemble zk1:2181"):allow("watch", "/a", { t.after("100h", { type = "changed" }) })
+  local watch = 'for _ in require("zk").connect { hosts = "zk1:2181" }:watch("/a", %s) do end'
+  site:run(script(watch:format "{}"))
+  site:run(script(watch:format '{ timeout = "5m" }'), { fails = "zk.timeout" })
+  site:at("mysql db1"):allow("execute", t.any, t.after("59m", {}))
+  local execute = 'require("mysql").connect { host = "db1", user = "app", %s }:execute "ALTER TABLE t FORCE"'
+  site:run(script(execute:format ""))
+  site:run(script(execute:format 'timeout = "5m"'), { fails = "mysql.timeout" })
+  site:run(procedures.write(('ctx:step("alter", { run = function() %s end })'):format(execute:format "")),
+    { fails = "mysql.timeout" })
+end)

@@ -9,6 +9,7 @@ local functions = native.internal("test/seam/functions")
 local group_downloads = native.internal("test/child/group_downloads")
 local link = native.internal("test/child/link")
 local script_line = native.internal("test/position")
+local script_timeouts = native.internal("test/child/script_timeouts")
 
 -- Taken before a plan replaces it by one that tells the future type of an unknown value.
 local type = type
@@ -68,12 +69,13 @@ end
 local function prepare(info, self, arguments, call)
   local options, fields = functions.options(info, arguments)
   local own, of_handle = seconds(options, fields, "timeout"), (describe.handles[self] or {}).timeout
-  local timeout = own or (of_handle or info.timeout or 60) + (seconds(options, fields, "grace") or 0)
+  local usual = of_handle or script_timeouts.of_call(info, options) or info.timeout or 60
+  local timeout = own or usual + (seconds(options, fields, "grace") or 0)
   local is_command = info.params[1] and info.params[1].name == "command"
   if default_timeout.is_marked(options) or is_command and type(rawget(options, "timeout")) == "nil" then
     timeout = native.command_timeout(timeout, info.effect ~= "observe" and (own ~= nil or of_handle == nil))
   end
-  local other = link.decoder(info.module, timeout,
+  local other = link.decoder(info.module, not own and script_timeouts.of_items(info, options) or timeout,
     { timeout = info.name == "connect" and own or of_handle, is_bare = info.is_lua })
   local state = { timeout = timeout, repeatable = rawequal(rawget(options, "repeatable"), true),
     subject = info.is_lua and call.on or nil }
