@@ -36,9 +36,13 @@ local function collect()
     targets[index].known_hosts, targets[index].as_user = options.known_hosts, host.vars and options.as_user
   end
   if not targets[1] then error(("%q selects no host"):format(selection), 0) end
-  local argv = #command == 1 and command[1]:find("[^%w_./-]") and { "sh", "-c", command[1] } or command
+  local line = #command == 1 and command[1]:find("[^%w_./-]") and ops.shell(command[1])
   local results = ssh.hosts(targets, { parallel = parallel, on_error = "collect" }):each(function(host)
-    return host[verb](host, argv, { accept = "any", as_user = options.as_user, timeout = options.timeout })
+    -- With accept = "any", a line that ends early would have the exit code 125, and not that of its failed statement.
+    local how = { accept = not line and "any" or nil, as_user = options.as_user, timeout = options.timeout }
+    local result, failure = ops.try(function() return host[verb](host, line or command, how) end,
+      { "ssh.exit", "ssh.signal" })
+    return result or failure.detail
   end)
   for index, result in ipairs(results) do
     local value, failure = result.value or {}, result.error

@@ -23,6 +23,9 @@ bool has_line(const Value& result, std::string_view stream) {
 std::string advice_about_exit(const Error& error) {
   const auto& code = error.code();
   const auto& result = error.detail();
+  // The text is from stdlib/internal/shell. `accept` would not help, and a signal was opshost's own.
+  if (text_field(result, "stderr").contains(", so the line was ended. "))
+    return "correct the command that has failed, or allow its failure with `|| true`; see `opshost help commands`";
   if (code != "ssh.exit" && code != "local.exit" && code != "docker.exit" && code != "k8s.exit") return {};
   // The caller of ops.service has no `accept`.
   if (const auto* hints = hints_of(error); hints != nullptr && hints->field("has_service_log") != nullptr)

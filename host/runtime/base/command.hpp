@@ -9,7 +9,7 @@ namespace opshost {
 /// In Lua: {"systemctl", "stop", "docker"}, or ops.shell "ps aux | grep mysqld" for a shell line.
 struct Command {
   std::vector<std::string> argv;  ///< never empty; passed to the program unchanged, without a shell
-  std::string shell_line;         ///< set for ops.shell; argv then starts a shell (shell_command.hpp)
+  std::string shell_line;         ///< set for ops.shell; argv then starts a shell (declare/shell_call.hpp)
   bool sensitive = false;         ///< given in a `sensitive` step
 
   /// The command line as typed in a shell, with quotes where needed.

@@ -23,12 +23,19 @@ inline bool accepts(const AcceptedCodes& accepted, std::int64_t exit_code) {
   return codes == nullptr || std::find(codes->begin(), codes->end(), exit_code) != codes->end();
 }
 
-/// As Lua writes it: {0, 1} or "any".
+/// As Lua writes it: {0, 1} or "any". A long run of codes is "0 to 124".
 inline std::string default_text(const AcceptedCodes& accepted) {
   const auto* codes = std::get_if<ExitCodeList>(&accepted);
   if (codes == nullptr) return "\"any\"";
   std::string text;
-  for (const std::int64_t code : *codes) text += (text.empty() ? "" : ", ") + std::to_string(code);
+  for (auto first = codes->begin(); first != codes->end();) {
+    auto last = first;
+    while (last + 1 != codes->end() && *last < *(last + 1) && *last + 1 == *(last + 1)) ++last;
+    if (last - first < 9) last = first;
+    text += (text.empty() ? "" : ", ") + std::to_string(*first);
+    if (last != first) text += " to " + std::to_string(*last);
+    first = last + 1;
+  }
   return "{" + text + "}";
 }
 

@@ -4,7 +4,6 @@
 #include <new>
 
 #include "host/runtime/base/secrets/command_patterns.hpp"
-#include "host/runtime/base/shell_command.hpp"
 #include "host/runtime/declare/interception.hpp"
 #include "host/runtime/declare/returned.hpp"
 #include "host/runtime/declare/seam.hpp"
@@ -325,10 +324,6 @@ void fill_intent(journal::Intent& intent, lua_State* state, const Callable& call
   if (checks.mode == gate::Mode::plan && has_repeatable_option(callable, intent.arguments)) repeatable = true;
   intent.repeatable = scope == nullptr ? repeatable : scope->may_repeat(repeatable);
   if (scope != nullptr) intent.diff = scope->diff;
-}
-
-void check_pipelines_of(Command& command) {
-  if (!command.shell_line.empty()) command.argv = shell_argv(command.shell_line, Pipelines::checked);
 }
 
 void refuse_stdout_file_of_read(Effect effect, const std::optional<std::string>& stdout_file) {

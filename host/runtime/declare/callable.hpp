@@ -9,6 +9,7 @@
 #include "host/runtime/declare/convert.hpp"
 #include "host/runtime/declare/handle.hpp"
 #include "host/runtime/declare/operation.hpp"
+#include "host/runtime/declare/shell_call.hpp"
 #include "host/runtime/lua/context.hpp"
 
 namespace opshost::lua {
@@ -60,10 +61,6 @@ int answer_with_unknown_argument(lua_State* state, const Callable& callable);
 /// and arguments, for messages. `repeatable`: from the declaration or the call's options.
 void fill_intent(journal::Intent& intent, lua_State* state, const Callable& callable, bool repeatable);
 
-/// Makes the line of ops.shell fail after a failure inside a pipeline. Other parameters stay as they are.
-void check_pipelines_of(Command& command);
-template <class Other>
-void check_pipelines_of(Other& /*parameter*/) {}
 /// Throws Error("usage.argument") if a call that only reads has this option.
 void refuse_stdout_file_of_read(Effect effect, const std::optional<std::string>& stdout_file);
 
@@ -200,6 +197,16 @@ template <class Params>
 inline constexpr bool kRunsCommand = false;
 template <class First, class Options>
 inline constexpr bool kRunsCommand<std::tuple<First, Options>> = requires(Options options) { options.shows_last_line; };
+
+/// The option `accept` of a command, or null. Null for "any" with `stdout_file` too, which the binding refuses.
+template <class Params>
+AcceptedCodes* accept_of([[maybe_unused]] Params& params) {
+  if constexpr (kRunsCommand<Params>) {
+    auto& options = std::get<1>(params);
+    if (!options.stdout_file || !accepts_all(options.accept)) return &options.accept;
+  }
+  return nullptr;
+}
 
 /// Calls the function with self, the Call where it takes one, and the decoded parameters.
 template <class F>
@@ -352,7 +359,7 @@ class WaitingCallable final : public Callable {
     const auto operation = std::make_shared<TypedOperation<F>>(context_of(state), *this, function_);
     const bool known = operation->target().read(state, *this);
     auto& params = operation->target().params;
-    if (effect != Effect::observe) std::apply([](auto&... each) { (check_pipelines_of(each), ...); }, params);
+    std::apply([&](auto&... each) { (prepare_shell_line(state, effect, each, accept_of(params)), ...); }, params);
     const auto reserved = call_options_of(params, typename Target<F>::Indexes());
     fill_intent(operation->intent(), state, *this, repeatable || reserved.repeatable);
     if (is_only_planned(state, *this, operation->intent())) {

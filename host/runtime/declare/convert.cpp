@@ -8,7 +8,6 @@
 #include <utility>
 
 #include "host/runtime/base/secrets/secret_patterns.hpp"
-#include "host/runtime/base/shell_command.hpp"
 #include "host/runtime/base/text/names.hpp"
 #include "host/runtime/base/text/utf8.hpp"
 #include "host/runtime/declare/handle.hpp"
@@ -265,7 +264,7 @@ bool read_command(lua_State* state, int index, Command& out, Mismatch& mismatch)
   out.sensitive = scope != nullptr && scope->sensitive;
   if (const auto* box = to_handle(state, index, handle_class<ShellLine>())) {
     out.shell_line = std::static_pointer_cast<ShellLine>(box->object)->line;
-    out.argv = shell_argv(out.shell_line, Pipelines::usual);
+    out.argv = {"/bin/sh", "-c", out.shell_line};  // until prepare_shell_line
     return true;
   }
   constexpr const char* kExpected = "a program and its arguments ({\"ls\", \"-l\"}) or ops.shell \"a | b\"";

@@ -16,8 +16,8 @@ void declare_ops(Module& module) {
   module.type<ShellLine>("ShellLine", "A shell command line, accepted wherever a command is", &ShellLine::subject);
   module.type<Secret>("Secret", "A value that only bindings can read; printed and logged as ***", &Secret::shown);
   module.observe("shell", shell, {{"line", "the line as typed in a shell: bash, or else /bin/sh"}},
-                 "A command that needs a shell: pipes, globs, redirections. With `run`, a failure inside a pipeline "
-                 "ends the line",
+                 "A command that needs a shell: pipes, globs, redirections. A failure inside a pipeline ends the line, "
+                 "and with `run` so does a failed statement",
                  Returns{"use it in the place of a command's arguments"},
                  Example{"local local_ = require \"local\"\n"
                          "local ops = require \"ops\"\n"

@@ -183,6 +183,12 @@ says <<'END'
 opshost: eval:1: local.read: sh -c 'echo inactive; exit 3' ended with exit code 3; nothing on stderr; stdout: inactive [local.exit]
 What to do: read the program's stdout in the message; add the code to `accept` if it is expected.
 END
+run eval 'require("local").read(require("ops").shell "echo $(expr 1 / 0 2>/dev/null | cat)")'
+exits 2 "a shell line that its check has ended"
+says <<'END'
+opshost: eval:1: local.read: echo $(expr 1 / 0 2>/dev/null | cat) was ended by SIGUSR1; stderr: opshost: expr failed with exit code 2 in a pipeline, so the line was ended. To allow that, write { COMMAND || true; } | ... [local.signal]
+What to do: correct the command that has failed, or allow its failure with `|| true`; see `opshost help commands`.
+END
 
 run eval 'require("local").read({"/nonexistent/program"})'
 exits 2 "a program that is not there"

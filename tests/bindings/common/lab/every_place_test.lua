@@ -76,21 +76,6 @@ test("a full disk ends the command that writes a stdout_file", function()
   assert(ok, problem)
 end)
 
-test("a failure in a pipeline fails `run`, with bash or BusyBox; SIGPIPE does not", function()
-  everywhere(function(place, folder, binding)
-    local options = { cwd = folder }
-    t.raises(binding .. ".exit", function() place.run(ops.shell "cat missing | gzip >new && touch moved", options) end)
-    t.equal(place.exists(folder .. "/moved"), nil)
-    for _, line in ipairs { "cat missing | gzip >new", "set -eu; cd .; cat missing | gzip >new && touch moved",
-      "cat 'a || b' | awk '{ if ($1) print }'" } do
-      t.raises(binding .. ".exit", function() place.run(ops.shell(line), options) end)
-    end
-    t.equal(place.read(ops.shell "cat missing | wc -c", options).stdout:match("%d+"), "0")
-    t.equal(place.run(ops.shell "yes | head -n 1").stdout, "y\n")
-    t.equal(place.run(ops.shell "if yes | grep -q y; then echo found; else echo flipped; fi").stdout, "found\n")
-  end)
-end)
-
 test("a secret can be the input, a variable and the content of a file", function()
   local secret = ops.secret.command({ "printf", "every-place-secret" })
   local awkward = " a\\n \\0101 'b' \"$c\" %s\né\n\n"

@@ -23,6 +23,12 @@ prints $'web1, web2, web3 (3):\n  --json; id\\x1b'
 hosts read @web --diff -- 'echo same; case $SSH_CONNECTION in *" 127.9.0.1 "*) echo odd;; esac'
 exits 0 "--diff"
 prints $'web1 (1):\n  @@ -1 +1,2 @@\n   same\n  +odd\nweb2, web3 (2):\n  [the most common output]'
+hosts read web1 -- 'echo x{a,b}; sh -c "exit 2" | wc -l >/dev/null; echo skipped'
+exits 2 "a line runs in bash, and its pipelines are checked"
+prints "web1 (1):
+  xa xb
+  opshost: sh failed with exit code 2 in a pipeline, so the line was ended. To allow that, write { COMMAND || true; } | ...
+  [exit code 125]"
 hosts read web1,down -- true
 exits 4 "an unreachable host"
 hosts read web1,down -- false
@@ -39,6 +45,9 @@ exits 0 "run"
 prints '[{"exit_code":0,"host":"web2","stderr":"","stdout":"'"$LAB_SSH_KEY_USER"'\n"}]'
 run show last
 holds "it is journaled" grep -qF '"id", "-un"' "$TMPDIR/stdout"
+hosts run web2 --json -- 'echo begun; (exit 3); echo skipped'
+exits 2 "a failed statement ends the line"
+holds "with its own exit code" grep -qE '^\[\{"exit_code":3,.*"stdout":"begun\\n"\}\]$' "$TMPDIR/stdout"
 
 # The server wants a key, and then the answer to PAM's question.
 readonly PORT=12299
