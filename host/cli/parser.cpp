@@ -306,7 +306,7 @@ std::string usage_of(const Command& command) {
 
 int run_command_line(const std::vector<Command>& commands, int argc, const char* const* argv) {
   constexpr int kSignalled = 128;
-  standard_output().treat_as(OutputKind::report);
+  treat_stdout_as_report();
   const int exit_code = finish_stdout(run_words(commands, argc, argv));
   // After an interruption, do not wait long for a slow reader. Otherwise wait until it has read everything.
   if (exit_code > kSignalled && exit_code != static_cast<int>(ExitCode::reader_left)) {

@@ -19,6 +19,7 @@
 #include "host/runtime/base/exit_code_of.hpp"
 #include "host/runtime/base/exit_codes.hpp"
 #include "host/runtime/base/os/terminal.hpp"
+#include "host/runtime/base/secrets/displayed.hpp"
 #include "host/runtime/base/secrets/secret.hpp"
 #include "host/runtime/base/shown_detail.hpp"
 #include "host/runtime/base/text/json_text.hpp"
@@ -83,13 +84,13 @@ void set_sudo_user(const std::string& user) {
 Value error_document(const Outcome& outcome, const std::string& advice) {
   const auto& error = outcome.error;
   return ValueMap{{"code", error.code()},
-                  {"message", error.message()},
+                  {"message", displayed(error.message())},
                   {"op", error.op()},
                   {"target", error.target()},
                   {"at", outcome.at},
                   {"retryable", error.is_retryable()},
                   {"maybe_applied", error.is_maybe_applied()},
-                  {"detail", shown_detail(error)},
+                  {"detail", displayed_detail(shown_detail(error))},
                   {"advice", advice},
                   {"exit_code", outcome.exit_code}};
 }
@@ -118,11 +119,11 @@ std::string shown_advice(const Outcome& outcome, Runtime& runtime) {
 /// See ending.Error. Secrets are masked first, because the Lua cuts the message into lines.
 Value error_table(const Error& error, Runtime& runtime) {
   return present_fields({{"code", error.code()},
-                         {"message", redact(error.message())},
+                         {"message", displayed(error.message())},
                          {"op", error.op()},
                          {"target", error.target()},
                          {"maybe_applied", error.is_maybe_applied()},
-                         {"detail", error.detail()},
+                         {"detail", displayed_detail(error.detail())},
                          {"advice", advice_for(error, runtime)},
                          {"cause", error.cause() ? error_table(*error.cause(), runtime) : Value()}});
 }
@@ -343,7 +344,7 @@ void report_as(const std::optional<EndingText>& ending, const Outcome& outcome, 
               {{"code", error.code()}, {"at", outcome.at}, {"exit_code", std::to_string(outcome.exit_code)}});
   if (options.json) {
     document.emplace_back("error", error_document(outcome, advice));
-    standard_output().write(redact(json_text(document)) + "\n");  // also under --unmasked
+    standard_output().write_verbatim(redact(json_text(document)) + "\n");  // also under --unmasked
   }
   say(ending ? ending->text : error_text(outcome, advice, options.verbose));
 }

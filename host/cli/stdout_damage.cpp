@@ -8,20 +8,48 @@
 
 #include "host/cli/session.hpp"
 #include "host/runtime/base/exit_codes.hpp"
+#include "host/runtime/base/os/ci_job.hpp"
+#include "host/runtime/base/os/terminal.hpp"
+#include "host/runtime/base/secrets/displayed.hpp"
+#include "host/runtime/base/text/json_text.hpp"
 #include "host/runtime/log/log.hpp"
+#include "host/runtime/terminal/output_format.hpp"
 
 namespace opshost::cli {
 
 namespace {
 
-bool accepts_mask = false;
+bool wants_all_masks = false;
+bool wants_no_masks = false;
+bool has_data_on_stdout = false;
+bool has_masked_result = false;
 
-/// False for a terminal, /dev/null, and a log that also gets stderr.
-bool has_program_as_reader() {
+enum class StdoutReader : std::uint8_t {
+  program,
+  person,   ///< a terminal, or a log that also gets stderr
+  unknown,  ///< a pipe in a CI job leads to its log or to a program
+};
+
+StdoutReader reader_of_stdout() {
   struct stat output = {};
   struct stat errors = {};
-  if (fstat(STDOUT_FILENO, &output) != 0 || S_ISCHR(output.st_mode)) return false;
-  return fstat(STDERR_FILENO, &errors) != 0 || output.st_dev != errors.st_dev || output.st_ino != errors.st_ino;
+  if (fstat(STDOUT_FILENO, &output) != 0) return StdoutReader::program;
+  const bool is_stderr =
+      fstat(STDERR_FILENO, &errors) == 0 && output.st_dev == errors.st_dev && output.st_ino == errors.st_ino;
+  if (is_stderr || is_terminal(STDOUT_FILENO)) return StdoutReader::person;
+  // Some runners, such as those in Node.js, connect a job by sockets.
+  const bool is_pipe = S_ISFIFO(output.st_mode) || S_ISSOCK(output.st_mode);
+  return is_pipe && is_ci_job() ? StdoutReader::unknown : StdoutReader::program;
+}
+
+Masks masks_of_data() {
+  if (wants_all_masks) return Masks::all;
+  return wants_no_masks || reader_of_stdout() == StdoutReader::program ? Masks::none : Masks::own_secrets;
+}
+
+void refuse_both_mask_options() {
+  if (wants_all_masks && wants_no_masks)
+    throw Error("usage.option", "--masked and --unmasked contradict each other; give one of them");
 }
 
 /// NFS reports a full disk or quota only when a descriptor is closed.
@@ -39,10 +67,11 @@ std::string damage_of_stdout() {
            "), so the output is incomplete.\n"
            "What to do: check where stdout goes, and the free space there. No change was interrupted.\n";
   }
-  if (output.kind() != OutputKind::data || !output.was_masked() || accepts_mask || !has_program_as_reader()) return {};
-  return "the output is not exact: stdout has *** in place of a secret, or of text that looks like one.\n"
-         "What to do: add --unmasked for the exact output, or --masked to accept the mask, as in `opshost run "
-         "--unmasked SCRIPT`. No change was interrupted.\n";
+  const bool is_inexact = has_masked_result || (has_data_on_stdout && output.was_masked());
+  if (!is_inexact || wants_all_masks || reader_of_stdout() != StdoutReader::unknown) return {};
+  return "the output is not exact: it has *** in place of a secret, because CI is set and the pipe may be a log.\n"
+         "What to do: redirect stdout to a file, or add --unmasked for the exact output, or --masked to accept the "
+         "mask, as in `opshost run --unmasked SCRIPT`. No change was interrupted.\n";
 }
 
 }  // namespace
@@ -50,32 +79,46 @@ std::string damage_of_stdout() {
 std::vector<Option> mask_options() {
   return {{.name = "--unmasked",
            .value_name = "",
-           .doc = "write stdout exactly, with its secrets; not for procedures",
-           .set = [](const std::string&) { standard_output().unmask(); },
+           .doc = "mask no secrets in stdout; of a procedure, only in its --json result",
+           .set = [](const std::string&) { wants_no_masks = true; },
            .behind = Behind::unless_flag},
           {.name = "--masked",
            .value_name = "",
-           .doc = "do not fail if a file or pipe gets *** in place of a secret",
-           .set = [](const std::string&) { accepts_mask = true; },
+           .doc = "mask secrets in stdout, and text that looks like one",
+           .set = [](const std::string&) { wants_all_masks = true; },
            .behind = Behind::unless_flag}};
 }
 
-ScriptOutput::ScriptOutput(OutputKind kind, std::function<bool()> is_unchanged) {
-  if (accepts_mask && standard_output().is_unmasked()) {
-    throw Error("usage.option", "--masked and --unmasked contradict each other; give one of them");
-  }
-  standard_output().treat_as(kind);
+ScriptOutput::ScriptOutput(bool is_data, std::function<bool()> is_unchanged) {
+  refuse_both_mask_options();
+  has_data_on_stdout = is_data;
+  if (is_data || wants_all_masks || wants_no_masks) standard_output().treat_as(OutputKind::result, masks_of_data());
   standard_output().end_script_without_reader(std::move(is_unchanged));
 }
 
 ScriptOutput::~ScriptOutput() { standard_output().end_script_without_reader(nullptr); }
 
+void treat_stdout_as_report() {
+  has_data_on_stdout = false;
+  standard_output().treat_as(OutputKind::result, is_terminal(STDOUT_FILENO) ? Masks::all : Masks::all_but_short);
+}
+
 void treat_stdout_as_log() {
-  if (standard_output().is_unmasked()) {
-    throw Error("usage.option", "the output of a procedure is a log, and is always masked; leave out --unmasked");
+  refuse_both_mask_options();
+  if (wants_no_masks && !is_json_output()) {
+    throw Error("usage.option",
+                "the output of a procedure is a log, and is always masked; leave out --unmasked, or add --json for "
+                "its exact result");
   }
-  standard_output().treat_as(OutputKind::log);
+  standard_output().treat_as(is_json_output() ? OutputKind::result : OutputKind::log, Masks::all);
   standard_output().end_script_without_reader(nullptr);
+}
+
+std::string json_of_result(const Value& result) {
+  const auto shown = displayed_value(result, masks_of_data());
+  auto text = json_text(shown);
+  has_masked_result = text != json_text(result);
+  return text;
 }
 
 int finish_stdout(int exit_code) {

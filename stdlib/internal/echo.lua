@@ -20,12 +20,17 @@ local MOST_PAGED = 10000
 -- Seconds that a handle's state may take.
 local PATIENCE = 2
 
+---@param value any
+---@param view table
+---@return string
+local function text_of(value, view) return native.for_stdout(screen.text, value, view) end
+
 local function show_items(next_item, view)
   local count = 0
   local function show(...)
     if (...) == nil then return false end
     count = count + 1
-    native.write(screen.item_text(view, ...))
+    native.write(native.for_stdout(screen.item_text, view, ...))
     return true
   end
   while show(next_item()) do end
@@ -45,7 +50,7 @@ local function handle_text(handle, view)
   local status = reader_of_state(handle)
   if not status then return name end
   local answered, state = native.pcall(waiting.deadline, PATIENCE, status, handle)
-  if answered then return name .. screen.indented(screen.text(state, screen.narrower(view))) end
+  if answered then return name .. screen.indented(text_of(state, screen.narrower(view))) end
   if native.is_stop(state) then error(state, 0) end
   return name .. screen.indented("its state is unknown: " .. screen.text(state, view))
 end
@@ -82,7 +87,7 @@ local function finite_text(next_item, view)
     if #items == MOST_PAGED then break end
   end
   view.most = MOST_PAGED
-  return screen.text(items, view) .. (#items == MOST_PAGED and screen.note("there may be more", view) or "")
+  return text_of(items, view) .. (#items == MOST_PAGED and screen.note("there may be more", view) or "")
 end
 
 function echo.show(value, terminal)
@@ -93,7 +98,7 @@ function echo.show(value, terminal)
   if list_views.is_finite[value] then return echo.pager.page(finite_text(value, view)) end
   if native.is_stream(value) then return show_items(value, view) end
   if type(value) == "userdata" and value ~= native.null then return echo.pager.page(handle_text(value, view)) end
-  local text = module_text(value, view) or screen.text(value, view)
+  local text = module_text(value, view) or text_of(value, view)
   -- The failures of a fan-out are at its end.
   echo.pager.page(fan_out.is_results(value) and text or cut(text, view))
 end

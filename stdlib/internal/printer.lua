@@ -13,7 +13,7 @@ local FIRST = { name = 1, id = 2, host = 3, item = 4 }
 
 local function cell_text(value, field)
   if value == nil then return "" end
-  if type(field) == "string" and native.is_secret_field(field, value) then return "***" end
+  if type(field) == "string" and native.hides_field(field, value) then return "***" end
   if value == native.null then return "-" end
   if type(value) == "string" then return value end
   if type(value) == "table" and is_object(value) then return tostring(value) end
@@ -83,7 +83,7 @@ local function table_as_data(value, around)
   local copy, has_names = {}, is_record(value)
   for key, element in pairs(value) do
     local name = has_names and tostring(key) or key
-    copy[name] = has_names and native.is_secret_field(name, element) and "***" or as_data(element, around)
+    copy[name] = has_names and native.hides_field(name, element) and "***" or as_data(element, around)
   end
   around[value] = nil
   return not has_names and native.is_list(value) and native.globals.require("data").list(copy) or copy
@@ -180,7 +180,7 @@ local STDERR_PIECE = 128 * 1024
 function printer.print_stderr(...)
   local parts = {}
   for i = 1, select("#", ...) do parts[i] = tostring((select(i, ...))) end
-  local line = native.for_stderr(table.concat(parts, "\t") .. "\n")
+  local line = native.displayed(table.concat(parts, "\t") .. "\n")
   for at = 1, #line, STDERR_PIECE do
     local unread = native.write_stderr(line:sub(at, at + STDERR_PIECE - 1))
     while unread > STDERR_PIECE and coroutine.isyieldable() do

@@ -5,6 +5,7 @@
 
 #include "bindings/mysql/bind.hpp"
 #include "host/runtime/base/error.hpp"
+#include "host/runtime/base/secrets/secret_registry.hpp"
 
 namespace opshost::mysql {
 
@@ -112,7 +113,7 @@ std::string client_options(const Settings& settings, const std::optional<std::st
     file += "[client-mariadb]\ndisable-ssl-verify-server-cert\n";
     if (settings.prefers_tls) file += "ssl\n";  // the default only since 10.10
   }
-  file = Secret(file, "the options of " + settings.target()).reveal();
+  (void)plain_password(file, "the options of " + settings.target());
   return sends_authorities(settings, ca) ? file + section_of_authorities(*settings.tls) : file;
 }
 

@@ -12,6 +12,7 @@
 #include "host/runtime/base/error.hpp"
 #include "host/runtime/base/os/account.hpp"
 #include "host/runtime/base/os/home.hpp"
+#include "host/runtime/base/secrets/secret_registry.hpp"
 #include "host/runtime/base/text/text.hpp"
 
 namespace opshost::mysql {
@@ -43,7 +44,7 @@ std::uint16_t port_from(const std::string& text) {
 Secret secret_from(const Password& password) {
   if (const auto* secret = std::get_if<Secret>(&password)) return *secret;
   const auto& text = std::get<std::string>(password);
-  return text.empty() ? Secret() : Secret(text, "the script");
+  return text.empty() ? Secret() : plain_password(text, "the script");
 }
 
 /// The option file that errors and the secret's source name.

@@ -17,6 +17,7 @@
 #include "host/cli/scripts/describe.hpp"
 #include "host/runtime/base/exit_codes.hpp"
 #include "host/runtime/base/os/terminal.hpp"
+#include "host/runtime/base/secrets/displayed.hpp"
 #include "host/runtime/base/text/color.hpp"
 #include "host/runtime/base/text/json_text.hpp"
 #include "host/runtime/declare/convert.hpp"
@@ -72,7 +73,7 @@ class PlanView {
     const auto errors = certain_errors(nullptr);
     auto document = session_.json ? plan_.document() : Value(ValueMap());
     if (!errors.empty()) document.get_if<ValueMap>()->emplace_back("certain_errors", text_list(errors));
-    standard_output().write(session_.json ? json_text(document) + "\n" : text(false));
+    standard_output().write(session_.json ? json_text(document) + "\n" : without_short_secrets(text(false)));
     for (const auto& error : errors) say("opshost: " + error + "\n");
     if (!errors.empty()) {
       say_refusal();
@@ -97,7 +98,7 @@ class PlanView {
       report(outcome, session_, runtime_);
     } else {
       plan_.add_unknown("", "an error ended the plan", outcome.at);
-      if (!session_.json) standard_output().write(text(true));
+      if (!session_.json) standard_output().write(without_short_secrets(text(true)));
       report(outcome, session_, runtime_, *plan_.document().get_if<ValueMap>());
     }
     if (is_certain) say_refusal();

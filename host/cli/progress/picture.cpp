@@ -4,7 +4,7 @@
 #include <array>
 #include <cstdio>
 
-#include "host/runtime/base/secrets/secret.hpp"
+#include "host/runtime/base/secrets/displayed.hpp"
 #include "host/runtime/base/text/color.hpp"
 #include "host/runtime/base/text/utf8.hpp"
 #include "host/runtime/terminal/display_width.hpp"
@@ -187,7 +187,7 @@ Style style_for(const Part& part) {
 }
 
 /// Blanks secrets before the text is shortened: half of one would not be found.
-std::string shown(const std::string& text) { return printable(redact(text)); }
+std::string shown(const std::string& text) { return printable(displayed(text)); }
 
 /// The action of a long command is often its last word, as in `psql ... -c "PAUSE app"`. Keeps that and the program.
 std::string without_middle_words(const std::string& text) {

@@ -13,7 +13,7 @@
 #include "host/cli/progress/picture.hpp"
 #include "host/cli/progress/terminal_area.hpp"
 #include "host/runtime/base/os/terminal.hpp"
-#include "host/runtime/base/secrets/secret.hpp"
+#include "host/runtime/base/secrets/displayed.hpp"
 #include "host/runtime/base/text/color.hpp"
 #include "host/runtime/base/text/utf8.hpp"
 #include "host/runtime/fiber/last_line.hpp"
@@ -50,7 +50,7 @@ void write_line(std::string_view text) {
   std::tm parts{};
   std::array<char, 16> clock{};
   const auto length = std::strftime(clock.data(), clock.size(), "%H:%M:%S", ::localtime_r(&now, &parts));
-  standard_error().write(std::string(clock.data(), length) + " info: " + printable(redact(text)) + "\n");
+  standard_error().write(std::string(clock.data(), length) + " info: " + printable(displayed(text)) + "\n");
 }
 
 /// The first of the calls that work on a part.

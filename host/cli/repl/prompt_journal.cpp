@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "host/cli/repl/site.hpp"
+#include "host/runtime/base/secrets/displayed.hpp"
 #include "host/runtime/base/secrets/secret.hpp"
 #include "host/runtime/base/secrets/without_credentials.hpp"
 #include "host/runtime/declare/procedure.hpp"
@@ -80,6 +81,7 @@ Awaitable<void> PromptJournal::note_durably(journal::ChangeId change, const std:
 Awaitable<void> PromptJournal::outcome(journal::ChangeId change, journal::Outcome outcome) {
   const auto found = in_flight_.find(change);
   if (found == in_flight_.end()) co_return;
+  outcome.result = value_without_short_secrets(std::move(outcome.result));  // no resume reads it
   auto fields = journal::outcome_fields(change, outcome, found->second);
   in_flight_.erase(found);
   needs_sync_ = true;

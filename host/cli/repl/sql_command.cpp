@@ -29,7 +29,7 @@ int run_sql(const SessionOptions& session, const SqlOptions& options, const Modu
   const auto runtime = open_session(session, modules);
   if (const auto failed = read_inventory(session, *runtime)) return *failed;
   const auto journal = PromptJournal::attach(*runtime, "sql");
-  const ScriptOutput output(OutputKind::data, nullptr);
+  const ScriptOutput output(/*is_data=*/true, nullptr);
   const OneLinerConsent consent(session, *runtime, options.yes);
   const auto given = present_fields({{"json", session.json},
                                      {"csv", options.csv},

@@ -125,7 +125,7 @@ Command eval_command(const Modules& modules) {
     const auto runtime = open_session(*options, modules);
     if (const auto failed = read_inventory(*options, *runtime)) return *failed;
     const auto journal = PromptJournal::attach(*runtime, "eval");
-    const ScriptOutput output(OutputKind::data, [&journal] { return !journal->has_changes(); });
+    const ScriptOutput output(/*is_data=*/true, [&journal] { return !journal->has_changes(); });
     const OneLinerConsent consent(*options, *runtime, *yes);
     auto outcome = evaluate_and_print(*options, *runtime, arguments.front(), its_own);
     if (outcome.returned) outcome = overlooked_failures(*runtime).value_or(outcome);

@@ -6,6 +6,7 @@
 #include "host/cli/history/run_words.hpp"
 #include "host/cli/natives/front_end.hpp"
 #include "host/cli/run/advice.hpp"
+#include "host/cli/stdout_damage.hpp"
 #include "host/runtime/base/secrets/secret.hpp"
 #include "host/runtime/base/text/json_text.hpp"
 #include "host/runtime/journal/fleet/shard_journal.hpp"
@@ -274,13 +275,16 @@ void report_end(RunJournal& run, const std::string& state, const Value& value, c
   facts.emplace_back("ended_as", state);
   const auto ending = is_silent ? std::nullopt : ending_text(std::move(facts), nullptr, session, runtime);
   if (session.json) {
-    ValueMap fields{{"run", run.folder().id}, {"state", state}, {"result", value}};
+    ValueMap fields;
     add_remains(fields, run);
     fields.emplace_back("due_handlers", handlers_left_due(run));
     const auto command = history.owed().empty() && state != "partial" ? "" : next_command(run.folder(), history);
     add_open_work(fields, history, command, commands_of(ending, run.folder(), history));
     if (overlooked != nullptr) fields.emplace_back("error", journal::error_fields(*overlooked));
-    standard_output().write(json_text(fields) + "\n");
+    // The result has other masks than the rest.
+    standard_output().write_verbatim(R"({"run":)" + json_text(run.folder().id) + R"(,"state":)" + json_text(state) +
+                                     R"(,"result":)" + json_of_result(value) + "," +
+                                     redact(json_text(fields)).substr(1) + "\n");
   }
   const auto text = is_silent ? "" : ending ? ending->text : plain_ending(run.folder(), history);
   if (!text.empty()) say(text);
@@ -310,8 +314,8 @@ void report_failure(const Outcome& outcome, RunJournal& run, const SessionOption
   const auto ending = ending_text(std::move(facts), &outcome, session, runtime);
   if (session.json) {
     const auto advice = advice_for(outcome.error, runtime);
-    standard_output().write(json_text(document(outcome, run, advice, commands_of(ending, run.folder(), history))) +
-                            "\n");
+    const auto commands = commands_of(ending, run.folder(), history);
+    standard_output().write_verbatim(redact(json_text(document(outcome, run, advice, commands))) + "\n");
   }
   auto without_json = session;
   without_json.json = false;

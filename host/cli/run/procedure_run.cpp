@@ -95,6 +95,7 @@ Ending ending_of(const Outcome& outcome, const Value& returned, const journal::H
 void write_ending(journal::RunJournal& run, const Error* error, const Ending& ending, int exit_code) {
   ValueMap fields{{"state", ending.state}, {"exit_code", exit_code}};
   if (!ending.value.is_null()) fields.emplace_back("value", run.keep(ending.value));
+  if (journal::blanked_place(ending.value)) fields.emplace_back("is_masked", true);
   if (error != nullptr) {
     auto stored = journal::error_fields(*error);
     if (const auto* hints = hints_of(*error)) stored.get_if<ValueMap>()->emplace_back("hints", *hints);

@@ -22,6 +22,7 @@
 #include "host/cli/run/procedure_run.hpp"
 #include "host/cli/run/recorded_setup.hpp"
 #include "host/cli/run/run_choice.hpp"
+#include "host/cli/stdout_damage.hpp"
 #include "host/runtime/base/exit_code_of.hpp"
 #include "host/runtime/base/exit_codes.hpp"
 #include "host/runtime/base/secrets/secret.hpp"
@@ -339,7 +340,7 @@ void group_by_situation(std::vector<Option>& options) {
         "--without-plan"}},
       {"A machine with the journal is lost", {"--take-over", "--journal-copy"}},
       {"The run is a fleet", {"--image", "--pod-template", "--with", "--parallel", "--max-fail"}},
-      {"Output", {"--verbose", "--no-live", "--json", "--events", "--log"}},
+      {"Output", {"--verbose", "--no-live", "--json", "--unmasked", "--masked", "--events", "--log"}},
       {"Limits and other options", {"--until"}}};
   auto next = options.begin();
   for (const auto& [heading, names] : situations) {
@@ -402,6 +403,7 @@ Command resume_command(const Modules& modules) {
   for (auto& option : watching_options(*options)) command.options.push_back(std::move(option));
   for (auto& option : resumed_fleet_options(*options)) command.options.push_back(std::move(option));
   command.options.push_back(json_option(session, "also print the result and errors as JSON on stdout"));
+  for (auto& option : mask_options()) command.options.push_back(std::move(option));
   for (auto& option : skip_options(*options)) command.options.push_back(std::move(option));
   group_by_situation(command.options);
   command.run = [=](const std::vector<std::string>& arguments) {

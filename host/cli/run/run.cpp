@@ -125,8 +125,8 @@ int run_script(SessionOptions& session, RunOptions& options, const Modules& modu
   const OneLinerConsent consent(session, *runtime, options.yes || !is_hosts_run);
   // The other built-in scripts print reports, whose masks are intended.
   const bool prints_data = !script.built_in || name == "shared.hosts";
-  const ScriptOutput output(prints_data ? OutputKind::data : OutputKind::report,
-                            [&journal] { return !journal->sent_any_change(); });
+  const ScriptOutput output(prints_data, [&journal] { return !journal->sent_any_change(); });
+  if (kind_of(script.text) == ScriptKind::procedure) treat_stdout_as_report();
   const auto outcome = late_options.run(chunk_name, procedure);
   // Code of a procedure's file outside of `run` may have made changes, too.
   const bool is_over = outcome.returned && !procedure.is_procedure();
@@ -138,7 +138,7 @@ int run_script(SessionOptions& session, RunOptions& options, const Modules& modu
     return loaded;
   }
   runtime->gate().journal = nullptr;
-  standard_output().treat_as(OutputKind::report);
+  treat_stdout_as_report();
   take_options_behind(arguments, ours, session, *runtime, procedure, name);
   if (const auto refused = follow_plan(options, session, *runtime)) return *refused;
   if (asks_for_help(*runtime, procedure, name, arguments))

@@ -2,9 +2,8 @@
 
 #include <unistd.h>
 
-#include <cstdlib>
-
 #include "host/cli/progress/recap.hpp"
+#include "host/runtime/base/os/ci_job.hpp"
 #include "host/runtime/base/os/terminal.hpp"
 #include "host/runtime/log/error_output.hpp"
 #include "host/runtime/natives/procedure/run_observer.hpp"
@@ -15,12 +14,6 @@ namespace {
 
 /// The size of the recap in a log. Its rows are wide enough for the error of a step.
 constexpr Screen kPageOfLog{.width = 200, .height = 100, .color = false};
-
-bool is_ci_job() {
-  const char* given = std::getenv("CI");
-  const std::string_view value = given == nullptr ? "" : given;
-  return !value.empty() && value != "0" && value != "false";
-}
 
 }  // namespace
 

@@ -8,6 +8,7 @@
 #include <utility>
 
 #include "host/runtime/base/secrets/secret_patterns.hpp"
+#include "host/runtime/base/secrets/secret_registry.hpp"
 #include "host/runtime/base/text/names.hpp"
 #include "host/runtime/base/text/utf8.hpp"
 #include "host/runtime/declare/handle.hpp"
@@ -63,14 +64,14 @@ std::string without_value(const std::string& got) {
   return got;
 }
 
-/// Registers a secret that was given as plain text, because the script may also print it or use it in commands.
+/// Registers a secret that was given as plain text, because the script may also log it or use it in commands.
 void blank_from_now_on(lua_State* state, int index) {
-  if (is_int64(state, index)) (void)Secret(int64_text(state, index), "the script");
+  if (is_int64(state, index)) (void)plain_password(int64_text(state, index), "the script");
   if (lua_type(state, index) != LUA_TSTRING && lua_type(state, index) != LUA_TNUMBER) return;
   lua_pushvalue(state, index);  // a copy, because lua_tolstring converts a number in place
   std::size_t length = 0;
   const char* text = lua_tolstring(state, -1, &length);
-  const Secret registered({text, length}, "the script");
+  (void)plain_password({text, length}, "the script");
   lua_pop(state, 1);
 }
 

@@ -1,5 +1,6 @@
 #include "host/runtime/journal/script_journal.hpp"
 
+#include "host/runtime/base/secrets/displayed.hpp"
 #include "host/runtime/journal/records.hpp"
 
 namespace opshost::journal {
@@ -36,6 +37,7 @@ Awaitable<void> ScriptJournal::note_durably(ChangeId change, const std::string& 
 Awaitable<void> ScriptJournal::outcome(ChangeId change, Outcome outcome) {
   --unanswered_;
   sent_ = sent_ || !outcome.error || counts_as_sent(*outcome.error);
+  outcome.result = value_without_short_secrets(std::move(outcome.result));  // no resume reads it
   run_->append_for_the_record("outcome", outcome_fields(change, outcome, sensitive_.erase(change) > 0), Room::reserved);
   co_return;
 }

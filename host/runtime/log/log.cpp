@@ -17,8 +17,7 @@
 #include "host/runtime/base/os/descriptor.hpp"
 #include "host/runtime/base/os/unblocked_descriptor.hpp"
 #include "host/runtime/base/os/write_all.hpp"
-#include "host/runtime/base/secrets/mask_watch.hpp"
-#include "host/runtime/base/secrets/secret.hpp"
+#include "host/runtime/base/secrets/displayed.hpp"
 #include "host/runtime/base/text/color.hpp"
 #include "host/runtime/base/text/json_string.hpp"
 #include "host/runtime/base/text/utf8.hpp"
@@ -157,10 +156,10 @@ std::string field_text(const std::string& value) {
 }
 
 std::string person_text(std::string_view text, const LogFields& fields) {
-  std::string shown = printable_lines(redact(text));
+  std::string shown = printable_lines(displayed(text));
   std::string_view separator = " (";
   for (const auto& [name, value] : fields) {
-    shown.append(separator).append(name).append("=").append(field_text(redact(value)));
+    shown.append(separator).append(name).append("=").append(field_text(displayed(value)));
     separator = ", ";
   }
   return fields.empty() ? shown : shown + ")";
@@ -169,12 +168,12 @@ std::string person_text(std::string_view text, const LogFields& fields) {
 /// The members of a JSON line after time and level.
 std::string json_members(std::string_view text, const LogFields& fields) {
   std::string json = "\"message\":";
-  append_json_string(json, redact(text));
+  append_json_string(json, displayed(text));
   for (const auto& [name, value] : fields) {
     json += ',';
     append_json_string(json, name);
     json += ':';
-    append_json_string(json, redact(value));
+    append_json_string(json, displayed(value));
   }
   return json;
 }
@@ -243,7 +242,6 @@ void log_for_run(const std::string& run) {
 }
 
 void log(Level level, std::string_view text, const LogFields& fields) noexcept {
-  const MaskWatch always_masks(false);  // a __tostring may log while it formats for an unmasked stdout
   try {
     tell_person(level, text, fields);
     write_in_file(level, text, fields);

@@ -2,6 +2,7 @@
 
 #include <cstring>
 
+#include "host/runtime/base/secrets/displayed.hpp"
 #include "host/runtime/lua/context.hpp"
 #include "host/runtime/lua/cut_stdout.hpp"
 #include "host/runtime/lua/script_runner.hpp"
@@ -84,8 +85,9 @@ void push_fields(lua_State* state, const Error& error, void* metatable) {
   luaL_checkstack(state, 6, "error causes nested too deeply");
   lua_createtable(state, 0, 9);
   set_string(state, "code", error.code());
-  set_string(state, "message", error.message());
-  set_string(state, "target", error.target());
+  // A script may print these, and its stdout may have no masks. The target is also compared with names.
+  set_string(state, "message", displayed(error.message()));
+  set_string(state, "target", displayed(error.target(), Masks::all_but_short));
   set_string(state, "op", error.op());
   set_flag(state, "retryable", error.is_retryable());
   set_flag(state, "maybe_applied", error.is_maybe_applied());
@@ -271,8 +273,10 @@ std::string one_line(const Error& error, const std::string& at) {
   std::string text;
   if (!at.empty()) text += at + ": ";
   if (!error.op().empty()) text += error.op() + ": ";
-  text += error.message();
-  if (!error.target().empty() && !text.contains(error.target())) text += " (on " + error.target() + ")";
+  // Lua code may have set these fields after the error was made.
+  text += displayed(error.message());
+  const auto target = displayed(error.target());
+  if (!target.empty() && !text.contains(target)) text += " (on " + target + ")";
   if (error.is_maybe_applied()) text += "; it may have been applied";
   if (error.code() != "script.error") text += " [" + error.code() + "]";
   return text;

@@ -1,4 +1,5 @@
 // Error objects for stdlib.
+#include "host/runtime/base/secrets/displayed.hpp"
 #include "host/runtime/declare/convert.hpp"
 #include "host/runtime/fiber/stop.hpp"
 #include "host/runtime/lua/context.hpp"
@@ -38,6 +39,14 @@ int new_error(lua_State* state) {
       lua_insert(state, -2);
       lua_rawset(state, -4);
     }
+    lua_pushliteral(state, "target");
+    lua_rawget(state, 3);
+    if (lua_type(state, -1) == LUA_TSTRING) {
+      const auto target = displayed(view_at(state, -1), Masks::all_but_short);  // as push_error does
+      lua_pushlstring(state, target.data(), target.size());
+      lua_setfield(state, -3, "target");
+    }
+    lua_pop(state, 1);
   }
   locate_error(state);
   return 1;

@@ -1,9 +1,9 @@
 // Output and log for stdlib: print, io.write, ops.print, log.
+#include <algorithm>
 #include <array>
 
 #include "host/runtime/base/exit_codes.hpp"
-#include "host/runtime/base/secrets/mask_watch.hpp"
-#include "host/runtime/base/secrets/secret.hpp"
+#include "host/runtime/base/secrets/displayed.hpp"
 #include "host/runtime/base/text/json_parse.hpp"
 #include "host/runtime/base/text/text.hpp"
 #include "host/runtime/declare/operation.hpp"
@@ -71,15 +71,6 @@ int for_stdout(lua_State* state) {
   return status == 0 ? 1 : lua_error(state);
 }
 
-// for_stderr(text) -> the masked text, also while a __tostring formats for an unmasked stdout
-int for_stderr(lua_State* state) {
-  const auto text = view_at(state, 1);
-  const MaskWatch always_masks(false);
-  const auto safe = redact(text);
-  lua_pushlstring(state, safe.data(), safe.size());
-  return 1;
-}
-
 // guard_cut_stdout(value) -> the value; for a command's result from a journal or a test
 int native_guard_cut_stdout(lua_State* state) {
   lua_settop(state, 1);
@@ -91,7 +82,8 @@ int native_guard_cut_stdout(lua_State* state) {
 int divert_from_json(lua_State* state) {
   const auto text = view_at(state, 1);
   const bool is_diverted = is_json_output() && !trimmed(text).empty() && !parse_json(text);
-  if (is_diverted) standard_error().write(redact(text));
+  // It is still what the script prints, but stderr is a log.
+  if (is_diverted) standard_error().write(displayed(text, std::max(standard_output().masks(), Masks::own_secrets)));
   lua_pushboolean(state, is_diverted ? 1 : 0);
   return 1;
 }
@@ -133,7 +125,6 @@ void add_output_natives(lua_State* state) {
   lua_setfield(state, -2, "write");
   set_native(state, "write_collected", write_collected);
   set_native(state, "for_stdout", for_stdout);
-  set_native(state, "for_stderr", for_stderr);
   set_native(state, "guard_cut_stdout", native_guard_cut_stdout);
   set_native(state, "divert_from_json", divert_from_json);
   set_native(state, "write_stderr", write_stderr);

@@ -8,10 +8,8 @@ namespace opshost::lua {
 void declare_secret(Module& module) {
   module.subject(gate::kTouchesNothing);
   module.doc(
-      "A secret is opaque: scripts pass it to a binding, and only bindings can read it. Output, log, errors, plans and "
-      "the journal show `***` instead of the secret, of its value if that has 6 or more characters (also base64, URL- "
-      "or "
-      "JSON-escaped), and of the text after `IDENTIFIED BY` or a name like `DB_PASSWORD`.");
+      "A secret is opaque: scripts pass it to a binding, and only bindings can read it. It prints as `<***>`. Logs, "
+      "errors, plans and the journal also show `***` in place of its value. `opshost help secrets` has the rules.");
   module.observe("env", secret_from_environment, {{"name", "the variable"}}, "Take a secret from the environment",
                  Raises{"secret.not_found"});
   module.observe("file", secret_from_file, {{"path", "a file of mode 0600 or less, owned by you or root"}},

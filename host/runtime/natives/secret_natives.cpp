@@ -6,7 +6,7 @@
 
 #include "host/runtime/base/secrets/account_passwords.hpp"
 #include "host/runtime/base/secrets/credentials.hpp"
-#include "host/runtime/base/secrets/mask_watch.hpp"
+#include "host/runtime/base/secrets/displayed.hpp"
 #include "host/runtime/base/secrets/private_keys.hpp"
 #include "host/runtime/base/secrets/redacted_ranges.hpp"
 #include "host/runtime/base/secrets/revealed.hpp"
@@ -17,6 +17,7 @@
 #include "host/runtime/gate/unfilled_text.hpp"
 #include "host/runtime/natives/declared.hpp"
 #include "host/runtime/natives/secret_sources.hpp"
+#include "host/runtime/natives/shown_value.hpp"
 
 namespace opshost::lua {
 
@@ -59,6 +60,15 @@ std::string random_bytes(std::size_t count) {
 
 std::string redacted(const RawString& text) { return redact(text.text); }
 
+std::string with_all_masks(const RawString& text) { return displayed(text.text); }
+
+std::string with_short_masks(const RawString& text) { return without_short_secrets(text.text); }
+
+bool has_short_secret(const RawValue& given) {
+  const auto value = value_from_lua(given.state, given.index);
+  return value_without_short_secrets(value) != value;
+}
+
 std::string redacted_as_stored(const RawString& text) { return redact(text.text, TextKind::stored); }
 
 void check_text_filled_in(std::string text) { check_filled_in({Value(std::move(text))}); }
@@ -92,7 +102,11 @@ std::int64_t secrecy_level(const RawString& name) { return static_cast<std::int6
 bool names_secret(const RawString& name) { return is_secret_name(name.text); }
 
 bool holds_secret(const RawString& name, const RawValue& value) {
-  return is_secret_field(name.text, value_from_lua(value.state, value.index)) && MaskWatch::allows_mask();
+  return is_secret_field(name.text, value_from_lua(value.state, value.index));
+}
+
+bool is_hidden_field(const RawString& name, const RawValue& value) {
+  return hides_field(name.text, value_from_lua(value.state, value.index));
 }
 
 }  // namespace
@@ -111,6 +125,9 @@ void declare_secret_natives(Module& natives) {
   natives.observe("hidden_text", hidden_text, {{"text"}, {"origin"}},
                   "Create a secret for a whole text, whose words are not redacted elsewhere");
   natives.observe("redact", redacted, {{"text"}}, "The text with *** in place of secrets");
+  natives.observe("displayed", with_all_masks, {{"text"}}, "The text with all masks, for people only");
+  natives.observe("without_short_secrets", with_short_masks, {{"text"}}, "The masks that `redact` lacks");
+  natives.observe("has_short_secret", has_short_secret, {{"value"}}, "True if those would change a text in it");
   natives.observe("redact_as_stored", redacted_as_stored, {{"text"}}, "The text as a journal has it");
   natives.observe("check_filled_in", check_text_filled_in, {{"text"}},
                   "Raise if the text contains a secret's placeholder or a template of the inventory");
@@ -132,6 +149,8 @@ void declare_secret_natives(Module& natives) {
   natives.observe("is_secret_name", names_secret, {{"name"}}, "True for the name of a field that holds a secret");
   natives.observe("is_secret_field", holds_secret, {{"name"}, {"value"}},
                   "True if the field is a secret, by its name, and not a reference");
+  natives.observe("hides_field", is_hidden_field, {{"name"}, {"value"}},
+                  "The same, but false inside `for_stdout` if stdout has no such masks");
 }
 
 }  // namespace opshost::lua

@@ -4,8 +4,10 @@
 #include <string_view>
 #include <vector>
 
+#include "host/runtime/base/secrets/mask_watch.hpp"
 #include "host/runtime/base/secrets/secret.hpp"
 #include "host/runtime/base/secrets/secret_patterns.hpp"
+#include "host/runtime/base/secrets/secret_registry.hpp"
 #include "host/runtime/base/timestamp.hpp"
 #include "host/runtime/lua/error_object.hpp"
 #include "host/runtime/lua/int64.hpp"
@@ -13,6 +15,7 @@
 #include "host/runtime/lua/unknown.hpp"
 #include "host/runtime/lua/value.hpp"
 #include "host/runtime/terminal/human_text.hpp"
+#include "host/runtime/terminal/transcript.hpp"
 
 namespace opshost::lua {
 
@@ -79,6 +82,19 @@ ShownValue shown_error(lua_State* state, int index) {
 
 }  // namespace
 
+bool hides_field(std::string_view name, const Value& value) {
+  const bool is_exact = MaskWatch::current() <= Masks::own_secrets;
+  if ((is_exact && !is_transcribing()) || !is_secret_field(name, value)) return false;
+  if (!is_exact) {
+    MaskWatch::note_mask();
+    return true;
+  }
+  // The record of an incident gets a copy of the output, in which no name is beside the value.
+  const auto* text = value.get_if<std::string>();
+  (void)plain_password(text != nullptr ? *text : describe(value), "a field");
+  return false;
+}
+
 Unit unit_of(const Field& field) {
   const Type& type = field.type->kind == Kind::optional ? *field.type->element : *field.type;
   if (type.kind == Kind::duration) return Unit::duration;
@@ -133,7 +149,7 @@ ShownValue ValueReader::read(int index, Unit unit) {
 ShownValue ValueReader::read_field(const std::string& name, int index, Unit unit) {
   const int type = lua_type(state_, index);
   const bool may_hold_one = type == LUA_TSTRING || type == LUA_TNUMBER || type == kLuaCdata;
-  if (may_hold_one && is_secret_field(name, value_from_lua(state_, index))) {
+  if (may_hold_one && hides_field(name, value_from_lua(state_, index))) {
     return {.text = kHidden, .form = Form::fixed};
   }
   return read(index, unit);

@@ -11,6 +11,9 @@
 
 namespace opshost::lua {
 
+/// True if the field is shown as ***, because of its name. The current MaskWatch decides whether such masks apply.
+bool hides_field(std::string_view name, const Value& value);
+
 /// What the number in a field counts.
 enum class Unit : std::uint8_t { none, time, duration, size };
 

@@ -10,9 +10,7 @@
 
 #include "host/runtime/base/error.hpp"
 #include "host/runtime/base/os/write_all.hpp"
-#include "host/runtime/base/secrets/mask_watch.hpp"
-#include "host/runtime/base/secrets/redacted_ranges.hpp"
-#include "host/runtime/base/secrets/secret.hpp"
+#include "host/runtime/base/secrets/displayed.hpp"
 #include "host/runtime/base/secrets/secret_registry.hpp"
 #include "host/runtime/base/text/utf8.hpp"
 #include "host/runtime/log/error_output.hpp"
@@ -138,24 +136,20 @@ void Output::release() {
 
 void Output::keep_unfinished(std::size_t size) {
   const auto text = std::string_view(unfinished_).substr(0, size);
-  if (redacted_ranges(text).empty()) {
-    transcribe(text);
-    kept_ += text;
-  } else {
-    const std::string safe = redact(text);
-    transcribe(safe);
-    // Bytes of an archive may look like "pw=x" by chance, and a mask would corrupt it.
-    const bool is_binary = text.contains('\0') && find_ill_formed(text) < text.size();
-    const bool masks = !is_unmasked_ && safe != text && (!is_binary || has_secrets());
-    was_masked_ = was_masked_ || masks;
-    kept_ += masks ? std::string_view(safe) : text;
-  }
+  if (is_transcribing()) transcribe(displayed(text));
+  const auto safe = masks_ == Masks::none ? std::nullopt : std::optional(displayed(text, masks_));
+  // Bytes of an archive may look like "pw=x" by chance, and a mask would corrupt it.
+  const auto is_binary = [text] { return text.contains('\0') && find_ill_formed(text) < text.size(); };
+  const bool masks = safe && *safe != text && (has_secrets() || !is_binary());
+  was_masked_ = was_masked_ || masks;
+  kept_ += masks ? std::string_view(*safe) : text;
   unfinished_.erase(0, size);
 }
 
-void Output::treat_as(OutputKind kind) {
+void Output::treat_as(OutputKind kind, Masks masks) {
   const std::lock_guard lock(mutex_);
   kind_ = kind;
+  masks_ = masks;
 }
 
 OutputKind Output::kind() {
@@ -163,18 +157,13 @@ OutputKind Output::kind() {
   return kind_;
 }
 
-void Output::unmask() {
+Masks Output::masks() {
   const std::lock_guard lock(mutex_);
-  is_unmasked_ = true;
-}
-
-bool Output::is_unmasked() {
-  const std::lock_guard lock(mutex_);
-  return is_unmasked_;
+  return masks_;
 }
 
 void Output::while_formatting(const std::function<void()>& format) {
-  const MaskWatch watch(is_unmasked());
+  const MaskWatch watch(masks());
   format();
   const std::lock_guard lock(mutex_);
   was_masked_ = was_masked_ || watch.has_masked();

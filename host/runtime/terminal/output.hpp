@@ -9,6 +9,7 @@
 #include <string_view>
 
 #include "host/runtime/base/os/unblocked_descriptor.hpp"
+#include "host/runtime/base/secrets/mask_watch.hpp"
 #include "host/runtime/base/time.hpp"
 #include "host/runtime/log/text_above.hpp"
 
@@ -17,8 +18,7 @@ namespace opshost {
 /// What an output is for its reader, and so what counts as damage (host/cli/stdout_damage.hpp).
 enum class OutputKind {
   log,     ///< nothing does; a failed write gets a warning
-  report,  ///< a failed write does
-  data,    ///< a mask does too
+  result,  ///< a failed write does
 };
 
 class Output {
@@ -29,7 +29,7 @@ class Output {
   /// Writes the text with secrets blanked, after all buffered text, and waits for a slow reader. After the first
   /// failure all output is dropped.
   void write(std::string_view text);
-  /// The same without blanking, for opshost's own texts, which contain no secrets.
+  /// The same without blanking, for a text that has no secrets or is already masked.
   void write_verbatim(std::string_view text);
   /// The same as write(), but without waiting: the rest is buffered for keep_on() or the next write(). An unfinished
   /// line is held back until release() or the next text, because its end may be the first half of a secret.
@@ -59,12 +59,10 @@ class Output {
   /// From now on, `drawing` gets the text: this is the terminal on which it draws. nullptr: nothing is drawn any more.
   void draw_below(TextAbove* drawing);
 
-  void treat_as(OutputKind kind);
+  void treat_as(OutputKind kind, Masks masks);
   [[nodiscard]] OutputKind kind();
-  /// From now on nothing is blanked.
-  void unmask();
-  [[nodiscard]] bool is_unmasked();
-  /// Calls `format`, which makes a text for this output. Its masks count as this output's own.
+  [[nodiscard]] Masks masks();
+  /// Calls `format`, which makes a text for this output, with the masks of this output.
   void while_formatting(const std::function<void()>& format);
   /// True if a mask has changed a text.
   [[nodiscard]] bool was_masked();
@@ -99,7 +97,7 @@ class Output {
   std::mutex mutex_;
   bool dropped_ = false;
   OutputKind kind_ = OutputKind::log;
-  bool is_unmasked_ = false;
+  Masks masks_ = Masks::all;
   bool was_masked_ = false;
   bool has_reader_left_ = false;
   int write_error_ = 0;

@@ -33,6 +33,8 @@ void begin_transcript() {
   transcript().is_open = true;
 }
 
+bool is_transcribing() { return transcript().is_open; }
+
 void transcribe(std::string_view text) {
   auto& kept = transcript();
   if (!kept.is_open) return;

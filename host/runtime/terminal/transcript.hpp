@@ -8,6 +8,8 @@ namespace opshost {
 /// Starts an empty transcript.
 void begin_transcript();
 
+[[nodiscard]] bool is_transcribing();
+
 /// Adds text that was shown. Does nothing outside of a transcript.
 void transcribe(std::string_view text);
 

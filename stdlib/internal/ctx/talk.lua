@@ -11,9 +11,10 @@ local talk = {}
 --- Logs a text once; a resume does not repeat it.
 function talk.log(text)
   if run.mode ~= "run" then return end
-  local path = frames.current().path
-  if run.resuming and native.is_logged(path, text) then return end
-  native.append("log", { path = path, text = text })
+  local path, shown = frames.current().path, native.without_short_secrets(text)
+  -- An earlier process may not have known the secret.
+  if run.resuming and (native.is_logged(path, shown) or native.is_logged(path, text)) then return end
+  native.append("log", { path = path, text = shown })
   native.write_text(for_terminal(text) .. "\n")
 end
 

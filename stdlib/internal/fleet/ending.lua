@@ -92,6 +92,10 @@ function ending.results(fleet, last_state)
   for number = 1, #fleet.hosts do
     local state = native.shard_result(number, last_state)
     results[#results + 1] = state.value
+    if state.is_masked then
+      native.warn(("the result of shard %d has *** in place of a secret, because it comes from the journal")
+        :format(number))
+    end
     if state.error then table.insert(found, { name = "shard " .. number, error = state.error }) end
   end
   local cause = common_cause(found)

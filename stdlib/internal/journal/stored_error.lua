@@ -10,6 +10,24 @@ function stored_error.message(fields)
   return type(fields.message) == "string" and fields.message or "the message was too long for the journal"
 end
 
+--- A detail without the fields that the journal has masked. Reading one raises.
+---@param detail table
+---@param masked string[]
+---@return table
+local function without_masked(detail, masked)
+  local known, is_masked = {}, {}
+  for _, name in ipairs(masked) do is_masked[name] = true end
+  for name, value in pairs(detail) do
+    if not is_masked[name] then known[name] = value end
+  end
+  return setmetatable(known, { __index = function(_, name)
+    if not is_masked[name] then return nil end
+    error(native.new_error("procedure.no_value", ("the script uses detail.%s of a recorded error, which the journal has"
+      .. " only with *** in place of a secret. Use the error's code or message, or read that value again, then resume"
+      .. " with --edited"):format(name), { detail = { internal = { hints = { advice = "" } } } }), 0)
+  end })
+end
+
 --- The error that a record has as `fields`, for a replay: the script may branch on any of them.
 ---@param fields table
 ---@return table
@@ -20,6 +38,7 @@ function stored_error.restore(fields)
     detail = { internal = { hints = hints } }
     for name, value in pairs(type(fields.detail) == "table" and fields.detail or {}) do detail[name] = value end
   end
+  if fields.masked then detail = without_masked(detail, fields.masked) end
   return native.new_error(fields.code, message, { op = fields.op, target = fields.target,
     retryable = fields.retryable, maybe_applied = fields.maybe_applied, detail = native.guard_cut_stdout(detail) })
 end

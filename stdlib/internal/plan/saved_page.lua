@@ -80,13 +80,14 @@ function saved_page.of(sections, model)
     for _, word in ipairs(value and withheld or {}) do value = value:gsub(word:gsub("%p", "%%%0"), "***") end
     return value
   end
+  local function shown(value) return value and native.without_short_secrets(hidden(value)) end
   local rows = {}
   for _, section in ipairs(sections) do
     rows[#rows + 1] = { section = section.is_target and "changes" or section.is_prose and "summary" or "list",
       text = section.title }
     text.append(rows, section)
   end
-  for _, row in ipairs(rows) do row.text, row.detail, row.sign = hidden(row.text), hidden(row.detail), nil end
+  for _, row in ipairs(rows) do row.text, row.detail, row.sign = shown(row.text), shown(row.detail), nil end
   for _, diff in pairs(model.diffs or {}) do
     local file, lines = hidden(native.internal("plan/render").safe(diff.file) or ""), hidden(diff.lines)
     diff.file, diff.lines, diff.compared = file, lines, diff.compared and file == diff.file and lines == diff.lines

@@ -35,12 +35,6 @@ local record_key, host_records
 -- the result of a run that is done
 local returned
 
--- The result for the journal. The run is done, so a value that cannot be recorded is dropped.
-local function data_or_nil(value)
-  if value == nil or native.blanked_place(value) then return nil end
-  return native.plain_data(value)
-end
-
 local function body(definition, p)
   inputs.confirm_hosts(definition, p)
   return pause.until_deadline(hooked.procedure, definition.run, definitions.context, params.strict(definition, p))
@@ -149,7 +143,7 @@ local function result_of(state, value)
   if skips.has_pending then return { state = "partial" } end
   local foreign_block = host_records and state ~= "settled"
     and native.internal("locks/other_runs/foreign_blocks").left_in_effect()[1]
-  return { state = state, value = data_or_nil(value), has_foreign_blocks = foreign_block and true or nil,
+  return { state = state, value = native.exact_data(value), has_foreign_blocks = foreign_block and true or nil,
     is_incomplete = state == "rolled_back" and is_incomplete() or nil }
 end
 

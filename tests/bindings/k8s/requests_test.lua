@@ -129,8 +129,8 @@ end)
 
 test("a token file is read again after the server has refused its token", function()
   local token_file = machine.temp() .. "/token"
-  machine.write_file(token_file, "first\n")
-  fake.with_server({ ["GET /version"] = { { token = "first", json = { minor = "20" } },
+  machine.write_file(token_file, "first-token\n")
+  fake.with_server({ ["GET /version"] = { { token = "first-token", json = { minor = "20" } },
     { token = "second", json = { minor = "21" } } } }, function(server, asked)
     local file = fake.kubeconfig(server, { tokenFile = token_file, token = "not this one" })
     local cluster = k8s.connect { kubeconfig = file, context = "test" }
@@ -139,7 +139,7 @@ test("a token file is read again after the server has refused its token", functi
     t.equal(cluster:alive(), true)
     local tokens = {}
     for i, request in ipairs(asked()) do tokens[i] = user_of(request).token end
-    t.equal(tokens, { "Bearer first", "Bearer first", "Bearer second" })
+    t.equal(tokens, { "Bearer first-token", "Bearer first-token", "Bearer second" })
     t.raises("k8s.unauthorized", "Unauthorized", function()
       k8s.connect({ kubeconfig = file, context = "test", token = ops.secret.command { "printf",
         "wrong-token" } }):alive()

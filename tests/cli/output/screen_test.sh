@@ -20,7 +20,7 @@ shown() {
 screen() {
   local columns
   for columns in 80 200; do
-    shown "$columns" "$OPSHOST" eval "$2"
+    shown "$columns" "$OPSHOST" eval --masked "$2"
     exits "${3:-0}" "$1, $columns columns"
     if [[ ${SCREENS:-} == write ]]; then
       cp "$TMPDIR/stdout" "$screens/$1.$columns"

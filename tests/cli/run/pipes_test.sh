@@ -64,9 +64,9 @@ TOKEN=hunter2-example run eval 'require("ops").print_stderr("token", require("op
 prints ""
 says <<<$'token\t<***>\tnil\t***'
 binary='io.write("\0\255 pw_=abcdef token=abcdef")'
-same "binary data keeps its bytes" " token=abcdef" "$("$OPSHOST" eval "$binary return" | tail -c 13)"
-TOKEN=hunter2-example run eval "require('ops').secret.env('TOKEN') $binary return"
-refused 2 "unless the script has a secret" "the output is not exact"
+same "binary data keeps its bytes" " token=abcdef" "$("$OPSHOST" eval --masked "$binary return" | tail -c 13)"
+TOKEN=hunter2-example run eval --masked "require('ops').secret.env('TOKEN') $binary return"
+same "unless the script has a secret" " token=***" "$(tail -c 10 "$TMPDIR/stdout")"
 same "a slow reader of stderr loses nothing" 3000001 \
   "$("$OPSHOST" eval 'require("ops").print_stderr(("x"):rep(3e6))' 2>&1 | dd bs=64 status=none | wc -c)"
 finish

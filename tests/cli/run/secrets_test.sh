@@ -143,8 +143,8 @@ everything runs.txt
 holds "runs shows the run" grep -qF leaky runs.txt
 holds "runs has no secret" test "$(grep -caFf forbidden.txt runs.txt)" = 0
 
-run run --json leaky.lua
-exits 0 "a run as JSON"
+run run --json --masked leaky.lua
+exits 0 "a run as JSON, with the masks for its result"
 everything json.txt
 searched "--json" json.txt
 

@@ -1,64 +1,130 @@
 #!/usr/bin/env bash
-# What a file or a pipe gets is exact, or the exit code says that it is not.
+# Which masks stdout gets, and when its damage fails the command.
+# shellcheck disable=SC2016  # for shells of the runs
 set -euo pipefail
 source "$OPSHOST_SOURCE/tests/support/cli.sh"
 export OPSHOST_STATE=$PWD/state
 
 echo 'for line in require("local").stdin_lines() do print(line) end require("local").write_file("finished", "")' >filter.lua
-config=$'user=app\npassword=hunter22'
-run run filter.lua <<<"$config"
-exits 2 "a mask changes the data"
-prints $'user=app\npassword=***'
-says <<'END'
-opshost: the output is not exact: stdout has *** in place of a secret, or of text that looks like one.
-What to do: add --unmasked for the exact output, or --masked to accept the mask, as in `opshost run --unmasked SCRIPT`. No change was interrupted.
+export TOKEN=hunter2-example
+unset CI
+cat >data.lua <<'END'
+local _ = require("ops").secret.env "TOKEN"
+print "password=swordfish hunter2-example"
+os.exit(0)
 END
-holds "the script has finished" rm finished
-run run --unmasked filter.lua <<<"$config"
-exits 0 --unmasked
-prints "$config"
-run run --masked filter.lua <<<"$config"
-exits 0 --masked
-prints $'user=app\npassword=***'
-says_nothing
-run run --masked --unmasked filter.lua <<<"$config"
+exact='password=swordfish hunter2-example' own='password=swordfish ***' all='password=*** ***'
+to_pipe() { status=0 && "$OPSHOST" "$@" 2>"$TMPDIR/stderr" | cat >"$TMPDIR/stdout" || status=$?; }
+to_log() { status=0 && "$OPSHOST" "$@" >"$TMPDIR/stdout" 2>&1 || status=$?; }
+to_piped_log() { status=0 && "$OPSHOST" "$@" 2>&1 | cat >"$TMPDIR/stdout" || status=$?; }
+while read -r route ci option code expected; do
+  options=() && [[ $option == - ]] || options=("$option")
+  CI=${ci#-} "$route" run "${options[@]}" data.lua </dev/null
+  exits "$code" "$route, CI=$ci, $option"
+  prints "${!expected}"
+done <<'END'
+run          -     -          0 exact
+run          true  -          0 exact
+run          -     --masked   0 all
+to_pipe      -     -          0 exact
+to_pipe      false -          0 exact
+to_pipe      true  --masked   0 all
+to_pipe      true  --unmasked 0 exact
+to_log       -     -          0 own
+to_log       -     --unmasked 0 exact
+to_piped_log true  -          0 own
+on_terminal  true  -          0 own
+on_terminal  -     --masked   0 all
+on_terminal  -     --unmasked 0 exact
+to_pipe      true  -          2 own
+END
+says <<'END'
+opshost: the output is not exact: it has *** in place of a secret, because CI is set and the pipe may be a log.
+What to do: redirect stdout to a file, or add --unmasked for the exact output, or --masked to accept the mask, as in `opshost run --unmasked SCRIPT`. No change was interrupted.
+END
+CI=true to_pipe run filter.lua <<<'password=swordfish'
+exits 0 "no pattern fails a pipe in CI"
+prints 'password=swordfish'
+CI=true to_pipe eval 'local _ = ops.secret.env "TOKEN" print "hunter2-example" os.exit(3)'
+exits 3 "the script's own failure wins"
+run run --masked --unmasked data.lua
 exits 1 "both options"
-run run filter.lua <<<'password=***'
-exits 0 "a mask that changes nothing"
-to_log() { "$OPSHOST" "$@" >log 2>&1; }
-holds "a log with stderr" to_log run filter.lua <<<"$config"
-holds "is masked" grep -qx 'password=\*\*\*' log
-to_null() { "$OPSHOST" "$@" >/dev/null; }
-holds "discarded output" to_null run filter.lua <<<"$config"
-on_terminal eval '"password=hunter22"'
-exits 0 "a terminal"
 
-# Tables and JSON are masked before they are written.
-for words in '{ token = "abcdef123456" }' 'ops.print { token = "abcdef123456" }' \
-  'ops.print { { url = { "/reset?token=abcdef123456" } } }' 'print("token=abcdef123456") os.exit(0)'; do
-  for json in --verbose --json; do
-    [[ $json != --json || $words != print* ]] || continue
-    run eval "$json" "$words"
-    exits 2 "eval $json $words"
-    run eval --unmasked "$json" "$words"
-    exits 0 "the same, unmasked"
-    holds "has the value" grep -q abcdef123456 "$TMPDIR/stdout"
+# Tables and JSON are masked while they are formatted.
+for code in '{ token = "abcdef123456" }' 'ops.print { token = "abcdef123456" }' '{ { a = { token = "abcdef123456" } } }' \
+  'ops.print { { url = { "/reset?token=abcdef123456" } } }' '"token=abcdef123456\nb"'; do
+  for json in --no-json --json; do
+    options=() && [[ $json != --json ]] || options=(--json)
+    for route in run on_terminal; do
+      "$route" eval "${options[@]}" "$code"
+      exits 0 "$route $json $code"
+      holds "has the value" grep -q abcdef123456 "$TMPDIR/stdout"
+      "$route" eval --masked "${options[@]}" "$code"
+      same "the same, masked" "" "$(grep abcdef123456 "$TMPDIR/stdout")"
+    done
   done
 done
-run eval 'print("token=abcdef123456") os.exit(3)'
-exits 3 "the script's own failure wins"
-TOKEN=hunter2-example run eval --unmasked --json 'local _ = ops.secret.env "TOKEN" ops.print_stderr("hunter2-example") error("hunter2-example")'
+
+# A password that the script gives to a binding as plain text may have no other copy.
+cat >new.lua <<'END'
+local password = "N3w-" .. "passw0rd"
+require("mysql").connect { host = "127.0.0.1", port = 9, user = "app", password = password }
+print("DB_PASSWORD=" .. password)
+require("ops").print_stderr("set " .. password)
+END
+for json in --no-json --json; do
+  options=() && [[ $json != --json ]] || options=(--json)
+  for route in to_log on_terminal; do
+    "$route" run "${options[@]}" new.lua
+    exits 0 "a new password: $route $json"
+    prints $'DB_PASSWORD=N3w-passw0rd\nset ***'
+  done
+done
+
+run eval --unmasked 'local _ = ops.secret.env "TOKEN"
+  local _, err = pcall(require("local").read, { "sh", "-c", "echo $TOKEN >&2; exit 1", "password=swordfish" })
+  local _, of_lua = pcall(ops.secret.command, { "false", "password=swordfish" })
+  print(err, err.message, "" .. err, of_lua, of_lua.message, of_lua.target) ops.print(err) ops.print { err }
+  assert(err.detail.stderr == "hunter2-example\n") return err'
+exits 0 "a script prints errors"
+same "their secrets" "" "$(grep -E 'hunter2|swordfish' "$TMPDIR/stdout")"
+run eval --unmasked --json 'local _ = ops.secret.env "TOKEN" ops.print_stderr("hunter2-example") error("hunter2-example")'
 same "--unmasked keeps secrets out of errors" "" "$(grep -h hunter2-example "$TMPDIR/stdout" "$TMPDIR/stderr")"
-TOKEN=hunter2-example run eval --unmasked 'local _ = ops.secret.env "TOKEN"
+run eval --unmasked 'local _ = ops.secret.env "TOKEN"
   ops.print(setmetatable({}, { __tostring = function() ops.print_stderr("hunter2-example") return "" end }))'
 says <<<'***'
+echo 'web1 api_token=abcdef123456' >hosts.ini
+run eval -i hosts.ini 'ops.print(require("ops.inventory").hosts("web1")[1].vars)'
+exits 0 "the variables of a host"
+same "a secret among them" "" "$(grep abcdef123456 "$TMPDIR/stdout")"
 
-echo 'return require("ops.procedure").define { summary = "x", uses = {}, run = function() print("password=hunter22") end }' >procedure.lua
+cat >procedure.lua <<'END'
+local _ = require("ops").secret.env "TOKEN"
+print "hunter2-example"
+return require("ops.procedure").define { summary = "x", uses = {}, run = function()
+  print "password=swordfish"
+  return { url = "/reset?token=abcdef123456", word = "hunter2-example" }
+end }
+END
 run run procedure.lua
 exits 0 "a procedure's output is a log"
-prints 'password=***'
+prints $'***\npassword=***'
 run run --unmasked procedure.lua
 exits 1 "and stays masked"
+same "also before it is refused" "" "$(grep hunter2 "$TMPDIR/stdout")"
+result_is() { holds "the result is $1" grep -qF "\"state\":\"done\",\"result\":$1,\"" "$TMPDIR/stdout"; }
+run run --json procedure.lua
+exits 0 "its result is data"
+result_is '{"url":"/reset?token=abcdef123456","word":"hunter2-example"}'
+same "the journal and stderr" "" "$(grep -rE 'abcdef123456|hunter2|swordfish' state "$TMPDIR/stderr")"
+run run --json --masked procedure.lua
+result_is '{"url":"/reset?token=***","word":"***"}'
+CI=true to_pipe run --json procedure.lua
+exits 2 "a masked result in a pipe of CI"
+result_is '{"url":"/reset?token=abcdef123456","word":"***"}'
+CI=true to_pipe run --json --unmasked procedure.lua
+exits 0 "the same, unmasked"
+result_is '{"url":"/reset?token=abcdef123456","word":"hunter2-example"}'
 
 to_full() { status=0 && "$OPSHOST" "$@" >/dev/full 2>"$TMPDIR/stderr" || status=$?; }
 rm finished
@@ -75,6 +141,8 @@ to_full help
 exits 2 "any other command"
 to_full run procedure.lua
 exits 0 "but not a procedure"
+to_full run --json procedure.lua
+exits 2 "unless a program waits for its result"
 
 into_head() { status=0 && timeout "$LIMIT" "$OPSHOST" "$@" 2>"$TMPDIR/stderr" > >(head -n 1 >/dev/null) || status=$?; }
 into_head eval 'while true do pcall(print, "y") end'

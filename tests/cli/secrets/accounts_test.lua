@@ -29,7 +29,7 @@ t.test("output masks the password in a shell line, and nothing else", function()
   local script, wanted = {}, {}
   for i, pair in ipairs(LINES) do script[i], wanted[i] = ("print(%q)"):format(pair[1]), pair[2] .. "\n" end
   machine.write_file("lines.lua", table.concat(script, "\n"))
-  t.equal(procedures.opshost("run", "lines.lua").stdout, table.concat(wanted))
+  t.equal(procedures.opshost("run", "--masked", "lines.lua").stdout, table.concat(wanted))
 end)
 
 local BODY = [[local machine, word = require "local", os.getenv "WORD" or "Vq0 two"

@@ -8,6 +8,7 @@
 #include "host/runtime/base/secrets/private_keys.hpp"
 #include "host/runtime/base/secrets/secret_names.hpp"
 #include "host/runtime/base/secrets/secret_patterns.hpp"
+#include "host/runtime/base/secrets/secret_registry.hpp"
 #include "host/runtime/base/secrets/word_starts.hpp"
 #include "host/runtime/base/text/text.hpp"
 
@@ -375,7 +376,7 @@ void hide_bound_passwords(ValueList& arguments) {
                                lower_case(*statement).find("identified") != kNowhere;
     if (!is_of_account && !before.ends_with("master_password") && !before.ends_with("source_password")) continue;
     auto values = *given;
-    values[number] = Opaque{"<***>", std::make_shared<Secret>(*text, "a value of a statement")};
+    values[number] = Opaque{"<***>", std::make_shared<Secret>(plain_password(*text, "a value of a statement"))};
     arguments[1] = std::move(values);
     given = arguments[1].get_if<ValueList>();
   }

@@ -10,14 +10,14 @@ thread_local MaskWatch* current_watch = nullptr;
 
 }  // namespace
 
-MaskWatch::MaskWatch(bool prevents) : outer_(std::exchange(current_watch, this)), prevents_(prevents) {}
+MaskWatch::MaskWatch(Masks masks) : outer_(std::exchange(current_watch, this)), masks_(masks) {}
 
 MaskWatch::~MaskWatch() { current_watch = outer_; }
 
-bool MaskWatch::allows_mask() {
-  if (current_watch == nullptr) return true;
-  current_watch->has_masked_ = !current_watch->prevents_;
-  return current_watch->has_masked_;
+Masks MaskWatch::current() { return current_watch == nullptr ? Masks::all : current_watch->masks_; }
+
+void MaskWatch::note_mask() {
+  if (current_watch != nullptr) current_watch->has_masked_ = true;
 }
 
 }  // namespace opshost

@@ -14,7 +14,7 @@ namespace opshost {
 /// Not thread-safe: the registry in secret.cpp has the lock.
 class SecretIndex {
  public:
-  /// Shorter values are ignored: they would blank ordinary words.
+  /// Shorter values would blank parts of ordinary words, so they are left to ShortSecrets.
   static constexpr std::size_t kMinLength = 6;
 
   void add(const std::string& secret);

@@ -1,6 +1,9 @@
 #pragma once
 #include <cstddef>
+#include <string>
 #include <string_view>
+
+#include "host/runtime/base/secrets/secret.hpp"
 
 namespace opshost {
 
@@ -19,5 +22,9 @@ class UnregisteredSecrets {
   UnregisteredSecrets(const UnregisteredSecrets&) = delete;
   UnregisteredSecrets& operator=(const UnregisteredSecrets&) = delete;
 };
+
+/// A secret for a password that the script also has as plain text. Errors, logs and journals mask it, unless it is
+/// short. What the script prints keeps it, because that may be its only copy.
+Secret plain_password(std::string text, std::string origin);
 
 }  // namespace opshost

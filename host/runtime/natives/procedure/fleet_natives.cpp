@@ -117,7 +117,7 @@ Fields shard_result(std::int64_t number, const std::string& state, const Context
   Fields fields;
   for (const auto& record : journal::read_records(folder)) {
     if (record.kind != "result" || record.text("state") != state) continue;
-    for (const char* name : {"value", "error"}) {
+    for (const char* name : {"value", "error", "is_masked"}) {
       if (const auto* field = record.field(name)) fields.emplace(name, journal::whole_value(folder.path, *field));
     }
     break;
@@ -140,7 +140,8 @@ void declare_fleet_natives(Module& natives) {
   natives.observe("surroundings", surroundings, {{"any"}}, "The user, the folders and the options of this process");
   natives.observe("fleet_of_run", fleet_of_run, {}, "{id, script, options} if the run is a fleet, else nil");
   natives.observe("shard_state", shard_state, {{"number"}}, "The state of a shard, from its journal");
-  natives.observe("shard_result", shard_result, {{"number"}, {"state"}}, "{value, error} of a shard that has ended so");
+  natives.observe("shard_result", shard_result, {{"number"}, {"state"}},
+                  "{value, error, is_masked} of a shard that has ended so");
   natives.observe("shard_must_stop", shard_must_stop, {}, "In a pod: true if no further host may begin");
   natives.observe("fleet_terms", fleet_terms, {}, "The folder in a pod, the lease, the prefix of own steps");
 }

@@ -2,6 +2,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "host/runtime/base/shown_detail.hpp"
 #include "host/runtime/fiber/scheduler.hpp"
 #include "host/runtime/fiber/stop.hpp"
 #include "host/runtime/journal/run_journal.hpp"
@@ -147,14 +148,30 @@ int record_value(lua_State* state) {
   });
 }
 
-// record_failure(kind, fields, error, is_end): the record's value is the error with its long texts, because a replay
-// may branch on them. Secrets in it are blanked.
+/// The fields of an error for a replay, which may branch on its long texts, and gets short secrets as they are.
+/// `masked` names the fields of the detail that have another secret.
+Value replayed_error(const Error& error) {
+  constexpr std::size_t kLongestError = 2UL * 1024 * 1024;
+  auto fields = *journal::error_fields(error, 0).get_if<ValueMap>();
+  const auto detail = shown_detail(error);
+  for (auto& [name, value] : fields) {
+    if (name == "detail") value = journal::shrunk(detail, kLongestError);
+  }
+  ValueList masked;
+  if (const auto* of_detail = detail.get_if<ValueMap>()) {
+    for (const auto& field : *of_detail) {
+      if (journal::blanked_place(ValueMap{field})) masked.emplace_back(field.first);
+    }
+  }
+  if (!masked.empty()) fields.emplace_back("masked", std::move(masked));
+  return journal::shrunk(std::move(fields), kLongestError);
+}
+
+// record_failure(kind, fields, error, is_end): the record's value is the error
 int record_failure(lua_State* state) {
   return native_body(state, [state] {
-    constexpr std::size_t kLongestError = 2UL * 1024 * 1024;
-    auto whole = journal::error_fields(to_error(state, 3), kLongestError);
     auto fields = read_fields(state, 2);
-    fields.emplace_back("value", run_of(state).keep(journal::shrunk(std::move(whole), kLongestError)));
+    fields.emplace_back("value", run_of(state).keep(replayed_error(to_error(state, 3))));
     return park_on_record(state, luaL_checkstring(state, 1), std::move(fields), room_for(lua_toboolean(state, 4) != 0),
                           {});
   });
@@ -180,6 +197,8 @@ std::optional<std::string> blanked_place(const RawValue& value) {
   return journal::blanked_place(data_at(value.state, value.index));
 }
 
+Value exact_data(const RawValue& value) { return data_at(value.state, value.index); }
+
 Value plain_data(const RawValue& value) {
   const auto data = data_at(value.state, value.index);
   refuse_secrets(data);
@@ -202,6 +221,7 @@ void declare_journal_natives(Module& natives) {
                   "Returns the previous kind");
   natives.observe("blanked_place", blanked_place, {{"value"}},
                   "The place of a secret that a record would blank, or nil; raises if the value is not plain data");
+  natives.observe("exact_data", exact_data, {{"value"}}, "A copy with its secrets; raises if it is not plain data");
   natives.observe("plain_data", plain_data, {{"value"}},
                   "The value as read back from a record; raises if it cannot be recorded");
 }

@@ -83,8 +83,13 @@ end
 function call_results.error_of(call)
   local last = call.changes[#call.changes]
   local fields = call.ending.error or not call.is_helper and last and last.error
-  if not fields or is_altered(fields) or native.in_sensitive_step() then return nil end
-  return stored_error.restore(fields)
+  if not fields or native.in_sensitive_step() then return nil end
+  local exact = {}
+  for name, value in pairs(fields) do exact[name] = value end
+  exact.detail = call.ending.exact_detail or fields.detail
+  -- The script has seen the message and the target with their masks.
+  if type(fields.message) ~= "string" or is_altered(exact.detail) then return nil end
+  return stored_error.restore(exact)
 end
 
 return call_results

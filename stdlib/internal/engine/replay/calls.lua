@@ -60,6 +60,7 @@ local calls = {}
 ---@field in_call boolean?  the calls that a helper makes are not the function's own
 ---@field snapshot procedure.Snapshot?  of the callbacks of the current call
 ---@field is_in_helper boolean?
+---@field caught table?  a `return` record that waits for the next change: see keep_exact_detail
 ---@field has_sent boolean?
 ---@field has_new_input boolean?  it has got an answer that is not from the journal
 ---@field is_parallel boolean?
@@ -132,6 +133,15 @@ local function record_end_of_helper(fields, ok, value, second)
   end
 end
 
+--- The journal masks short secrets in an error's output. Only a function that continues after the error needs it exact.
+---@param watch procedure.Watch
+---@param failure any
+local function keep_exact_detail(watch, failure)
+  local detail = native.is_error(failure) and not native.in_sensitive_step() and failure.detail
+  if not detail or not native.has_short_secret(detail) then return end
+  watch.caught = { path = watch.path, number = watch.count, is_fresh = watch.fresh and true, exact_detail = detail }
+end
+
 ---@param watch procedure.Watch
 ---@param called prelude.Called
 ---@param ok boolean
@@ -147,8 +157,9 @@ local function after_call(watch, called, ok, ...)
   elseif fields.is_pure ~= nil then
     native.record("return", fields, true)
   end
-  if not ok then raw_error((...), 0) end
-  return ...
+  if ok then return ... end
+  keep_exact_detail(watch, (...))
+  raw_error((...), 0)
 end
 
 ---@param watch procedure.Watch
@@ -252,7 +263,9 @@ local function record_call(watch, record, called, arguments)
     or nil
   if watch.recorder then record.inputs = watch.recorder:store() end
   if watch.local_temps then native.internal("engine/replay/temp_files").note(record, watch.local_temps, arguments) end
+  if watch.caught then native.append("return", watch.caught) end
   native.append("call", record)
+  watch.caught = nil
   watch.in_call, watch.is_in_helper = true, called.is_helper
   watch.snapshot = callbacks[1] and script_state.take(callbacks)
 end

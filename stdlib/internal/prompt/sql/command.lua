@@ -13,6 +13,10 @@ local FAILED, UNREACHABLE = 2, 4
 ---@return string?
 local function value_of(row, column) return native.for_stdout(rows_text.value, row, column) end
 
+---@param line string
+---@return string
+local function for_terminal(line) return native.for_stdout(native.safe_lines, line, 0).text end
+
 ---@param options { escape_formulas: boolean, keep_formulas: boolean }
 ---@return fun(host: string, row: table)
 local function csv_writer(options)
@@ -28,7 +32,7 @@ local function csv_writer(options)
   local is_terminal, columns, header = native.screen() ~= nil, nil, nil
   local function write(first, fields)
     local line = csv_field(first) .. "," .. table.concat(fields, ",") .. "\n"
-    native.write(is_terminal and native.safe_lines(line, 0).text or line)
+    native.write(is_terminal and for_terminal(line) or line)
   end
   return function(host, row)
     if columns ~= object.columns(row) then
@@ -51,7 +55,7 @@ local function write_json(host, row)
     return native.json_text(column) .. ":" .. (is_text and to_json(value) or value or "null")
   end)
   local line = ('{"host":%s,"row":{%s}}\n'):format(native.json_text(host), table.concat(members, ","))
-  native.write(native.screen() and native.safe_lines(line, 0).text or line)
+  native.write(native.screen() and for_terminal(line) or line)
 end
 
 ---@param arguments string[]

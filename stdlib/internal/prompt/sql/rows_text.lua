@@ -9,14 +9,14 @@ local NARROWEST, BETWEEN_COLUMNS, LONGEST_CELL = 6, 2, 4096
 
 local rows_text = {}
 
---- The exact text of a value; *** in a column that is named like a secret.
+--- The exact text of a value; *** in a column that is named like a secret, if stdout has that mask.
 ---@param row table
 ---@param column string
 ---@return string? text nil: NULL
 function rows_text.value(row, column)
   local value = rawget(row, column)
   if value == nil then return nil end
-  if native.is_secret_field(column, value) then return "***" end
+  if native.hides_field(column, value) then return "***" end
   if type(value) ~= "number" then return tostring(value) end
   if value % 1 == 0 and math.abs(value) <= 2 ^ 53 then return ("%.0f"):format(value) end
   local short = ("%.15g"):format(value)

@@ -109,7 +109,7 @@ test("sudo's password goes over stdin, where no list of processes shows it", fun
     .. "ssh_as_user_password to env:NAME, file:PATH or input",
     function() other:read_file("/etc/shadow", ROOT) end)
   t.raises("ssh.as_user", before .. "sudo rejects the password", function()
-    other:read_file("/etc/shadow", as_root { as_user_password = ops.secret.command { "echo", "wrong" } })
+    other:read_file("/etc/shadow", as_root { as_user_password = ops.secret.command { "echo", "not-this" } })
   end)
   t.truthy(other:read_file("/etc/shadow", as_root { as_user_password = password }):find "root:")
   local shown = other:read(ops.shell "ps axww -o args | grep -c \"$(printf '[l]ab-%s' password)\"", { accept = "any" })

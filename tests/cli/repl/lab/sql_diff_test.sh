@@ -26,7 +26,7 @@ db2        read_only      ON
 (4 different rows; 1 row equal on db1, again, db2)"
 run sql db1,db2 --diff "SELECT 1 AS n UNION ALL SELECT 1 FROM DUAL WHERE $is_primary"
 holds "the number of equal rows counts" grep -qF '(1 different row; 1 row equal' "$TMPDIR/stdout"
-run sql db1,db2 --diff "SELECT IF($is_primary, 'hunter2', 'hunter3') AS password"
+run sql db1,db2 --masked --diff "SELECT IF($is_primary, 'hunter2', 'hunter3') AS password"
 same "secrets are compared, and masked" 2 "$(grep -cF '***' "$TMPDIR/stdout")"
 run sql @db --diff "SELECT (SELECT 1 UNION ALL SELECT 2 FROM DUAL WHERE NOT $is_primary) AS n"
 exits 2 "a statement that fails on one server"

@@ -27,10 +27,11 @@ run sql db1 'SELECT seq FROM mysql.seq_1_to_1000000' --max-rows 5
 exits 0 "unless the limit was chosen"
 for format in --csv --json --diff; do
   hosts=db1 && [[ $format != --diff ]] || hosts=db1,db2
+  run sql $hosts "SELECT CONCAT('/reset?token=abcdef123456&s=', @@server_id) AS url, CONCAT('hunter2', @@server_id) AS password" $format --masked
+  exits 0 "sql $format --masked"
+  same "the lines with the values" 0 "$(grep -c 'abcdef123456\|hunter2' "$TMPDIR/stdout")"
   run sql $hosts "SELECT CONCAT('/reset?token=abcdef123456&s=', @@server_id) AS url, CONCAT('hunter2', @@server_id) AS password" $format
-  exits 2 "sql $format: the mask has changed the rows"
-  run sql $hosts "SELECT CONCAT('/reset?token=abcdef123456&s=', @@server_id) AS url, CONCAT('hunter2', @@server_id) AS password" $format --unmasked
-  exits 0 "sql $format --unmasked"
+  exits 0 "sql $format"
   holds "has the values" grep -q 'abcdef123456.*hunter2' "$TMPDIR/stdout"
 done
 run sql --observe-only db1 'SET GLOBAL max_connections = 99'

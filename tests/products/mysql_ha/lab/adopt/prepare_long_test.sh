@@ -18,7 +18,7 @@ export MYSQL_OPSHOST_PASSWORD="it's-for-opshost"
 ACCOUNT=(--account 'opshost@10.93.0.%')
 before=$(each picture)
 
-MYSQL_REPLICATION_PASSWORD=wrong refused "a wrong password" "the replication account of the settings does not work"
+MYSQL_REPLICATION_PASSWORD=not-this refused "a wrong password" "the replication account of the settings does not work"
 refused "an account without a host" "write it as USER@HOST" --account opshost
 q db3 'STOP SLAVE'
 refused "a stopped replica" "the applier of db3 is stopped. Correct that by hand"

@@ -38,7 +38,7 @@ site "$LOGIN, lossless = true, max_lag = 1"
 begin_session
 send "XA START 'x'; INSERT INTO t VALUES (2); XA END 'x'; XA PREPARE 'x'"
 q db2 'SET GLOBAL sync_binlog = 0, GLOBAL rpl_semi_sync_master_timeout = 1000'
-LAB_HA_REPLICATION_PASSWORD=wrong doctor_finds "events on db2 differs" "events on db3 differs" "prepared on db1 differs" \
+LAB_HA_REPLICATION_PASSWORD=not-this doctor_finds "events on db2 differs" "events on db3 differs" "prepared on db1 differs" \
   "memory tables on db2 differs: a restart empties app.cache" "durable on db2 differs" "lossless on db2 differs" \
   "login on db1 differs"
 send "XA ROLLBACK 'x'; BEGIN; INSERT INTO t VALUES (2); DO SLEEP(2)"

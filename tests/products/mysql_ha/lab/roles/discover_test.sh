@@ -47,7 +47,7 @@ mentions "known.ini mysql_ha.discover second --ssh --write mysql-cluster"
 run run -i known.ini mysql_ha.discover second --ssh --write known
 run run --project known/opshost.toml mysql_ha.status
 exits 0 "status in the new project"
-OTHER=wrong run run -i known.ini mysql_ha.discover db1 "${ADMIN[@]}"
+OTHER=not-this run run -i known.ini mysql_ha.discover db1 "${ADMIN[@]}"
 exits 0 "options replace those logins"
 
 mkdir ansible

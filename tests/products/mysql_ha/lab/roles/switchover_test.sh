@@ -30,7 +30,7 @@ exits 5 "no rollback after the promotion"
 
 fresh
 refuses "the primary as target" "db1 is the primary already" switchover --to db1
-LAB_HA_REPLICATION_PASSWORD=wrong refuses "a wrong replication password" "Access denied for user 'repl'" switchover
+LAB_HA_REPLICATION_PASSWORD=not-this refuses "a wrong replication password" "Access denied for user 'repl'" switchover
 site "$LOGIN, max_lag = 1"
 hold db1 'BEGIN; INSERT INTO app.t VALUES (5)'
 wait_until is db1 'SELECT SLEEP(0.2) + COUNT(*) FROM information_schema.INNODB_TRX WHERE trx_started < NOW() - INTERVAL 1 SECOND' 1

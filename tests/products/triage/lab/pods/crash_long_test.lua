@@ -14,7 +14,7 @@ t.test("its log is the evidence, without the password, and the next command show
     inventory = tools.inventory "ctl ansible_connection=local k8s_context=admin k8s_kubeconfig=$LAB_K8S_KUBECONFIG" }
   CRASH.make()
   local finding = site:await { CRASH }.findings[1]
-  -- Unlike a terminal, a pipe has to accept the mask.
+  -- Without the option, `eval` prints the log as it is.
   local command = finding.command:gsub("^opshost eval", catalogue.OPSHOST .. " eval --masked")
   local shown = machine.run { "sh", "-c", command }.stdout
   CRASH.repair()
