@@ -3,7 +3,7 @@
 
 #include "host/cli/natives/front_end.hpp"
 #include "host/runtime/base/digest.hpp"
-#include "host/runtime/base/secrets/account_passwords.hpp"
+#include "host/runtime/base/secrets/call_inputs.hpp"
 #include "host/runtime/base/text/json_text.hpp"
 #include "host/runtime/base/virtual_clock.hpp"
 #include "host/runtime/declare/convert.hpp"
@@ -28,10 +28,15 @@ std::string option_of(const Plan::Change& change, std::string_view name) {
   return change.arguments.empty() ? std::string() : text_field(change.arguments.back(), name);
 }
 
-/// The standard input of a command; empty if it has none that is plain text.
+/// The standard input of a command, or the new data of nodes; empty if it has none that is plain text.
 std::string input_of(const Plan::Change& change) {
-  if (change.sensitive || option_of(change, "stdin").empty()) return {};
-  return text_field(without_password_input(change.arguments).back(), "stdin");
+  if (change.sensitive) return {};
+  std::string all;
+  (void)with_inputs_replaced(change.function, change.arguments, [&all](const std::string& input, CallInput) {
+    all += (all.empty() || all.ends_with('\n') ? "" : "\n") + input;
+    return Value();
+  });
+  return all;
 }
 
 /// The file of this machine that the change sends, if that does not exist now. A test has no real files.

@@ -9,8 +9,9 @@
 
 #include "host/runtime/base/digest.hpp"
 #include "host/runtime/base/file_effects.hpp"
-#include "host/runtime/base/secrets/account_passwords.hpp"
+#include "host/runtime/base/secrets/call_inputs.hpp"
 #include "host/runtime/base/secrets/command_patterns.hpp"
+#include "host/runtime/base/secrets/displayed.hpp"
 #include "host/runtime/base/secrets/secret.hpp"
 #include "host/runtime/base/shown_detail.hpp"
 #include "host/runtime/base/text/json_text.hpp"
@@ -38,10 +39,6 @@ Descriptor open_journal(const RunFolder& folder) {
   return file;
 }
 
-Value long_text(const std::string& text) {
-  return ValueMap{{"bytes", static_cast<std::int64_t>(text.size())}, {"sha256", sha256_hex(text)}};
-}
-
 /// Replaces the longest fields until the map has at most `limit` bytes; false: that is not enough. The short fields
 /// stay because a replay may branch on them: the code of an error, the exit code of a command.
 bool shrink_longest_fields(ValueMap& map, std::size_t limit) {
@@ -52,7 +49,7 @@ bool shrink_longest_fields(ValueMap& map, std::size_t limit) {
   for (const auto& [bytes, field] : by_size) {
     if (size <= limit || bytes <= kShortField) break;
     const auto* text = field->get_if<std::string>();
-    *field = long_text(text != nullptr ? *text : json_text(*field));
+    *field = size_and_checksum(text != nullptr ? *text : json_text(*field));
     size -= bytes - json_text(*field).size();
   }
   return size <= limit;
@@ -89,8 +86,9 @@ class Recorded {
 
 Value shrunk(Value value, std::size_t limit) {
   if (json_size_bound(value) <= limit || json_text(value).size() <= limit) return value;
-  if (limit == 0) return value.is_null() ? value : long_text(json_text(value));
-  if (const auto* text = value.get_if<std::string>()) return text->size() > kLongText ? long_text(*text) : value;
+  if (limit == 0) return value.is_null() ? value : size_and_checksum(json_text(value));
+  if (const auto* text = value.get_if<std::string>())
+    return text->size() > kLongText ? size_and_checksum(*text) : value;
   if (const auto* list = value.get_if<ValueList>()) {
     ValueList short_list;
     for (const auto& element : *list) short_list.push_back(shrunk(element, kLongText));
@@ -101,17 +99,17 @@ Value shrunk(Value value, std::size_t limit) {
     for (const auto& [name, element] : *map) short_map.emplace_back(name, shrunk(element, kLongText));
     if (shrink_longest_fields(short_map, limit)) return short_map;
   }
-  return long_text(json_text(value));
+  return size_and_checksum(json_text(value));
 }
 
 Value error_fields(const Error& error, std::size_t longest_detail) {
-  ValueMap fields{{"code", error.code()}, {"message", redact(error.message())}};
+  ValueMap fields{{"code", error.code()}, {"message", displayed(error.message())}};
   if (!error.op().empty()) fields.emplace_back("op", error.op());
   if (!error.target().empty()) fields.emplace_back("target", error.target());
   fields.emplace_back("retryable", error.is_retryable());
   fields.emplace_back("maybe_applied", error.is_maybe_applied());
   if (const auto detail = shown_detail(error); !detail.is_null())
-    fields.emplace_back("detail", shrunk(detail, longest_detail));
+    fields.emplace_back("detail", shrunk(displayed_detail(detail), longest_detail));
   return fields;
 }
 
@@ -220,17 +218,18 @@ Value RunJournal::keep(const Value& value, std::size_t most) {
 
 namespace {
 
-/// The arguments for the journal: without the new content of files and without sensitive values.
+/// The arguments for the journal: without the new content of files, inputs and sensitive values.
 Value shown_arguments(const Intent& intent) {
   const auto content_position = new_content_position(intent.function);
   ValueList shown;
-  const auto arguments = intent.sensitive ? intent.arguments : without_password_input(intent.arguments);
+  const auto arguments =
+      intent.sensitive ? intent.arguments : with_checksums_of_inputs(intent.function, intent.arguments);
   shown.reserve(arguments.size());
   for (std::size_t i = 0; i < arguments.size(); ++i) {
     const auto& argument = arguments[i];
     const auto* text = argument.get_if<std::string>();
     if (intent.sensitive || i + 1 == content_position) {
-      shown.push_back(long_text(text == nullptr ? json_text(to_journal_form(argument)) : *text));
+      shown.push_back(size_and_checksum(text == nullptr ? json_text(to_journal_form(argument)) : *text));
     } else {
       shown.push_back(to_journal_form(without_passwords_in_commands(argument)));
     }

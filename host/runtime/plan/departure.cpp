@@ -124,6 +124,8 @@ std::string difference(const Value& planned, const journal::Intent& intent, cons
   const auto at = is_same_function ? first_difference(before, arguments) : 0;
   if (is_same_function && at + 1 == new_content_position(function))
     return "the new content of " + file_on_host(intent.path, intent) + " differs from " + which;
+  if (is_same_function && at == 1 && (function == "Client:set" || function == "Client:create"))
+    return "the new data of the node " + intent.path + " differs from " + which;
   const auto options = at > 0 && at + 1 >= std::max(before.size(), arguments.size()) && !intent.sensitive
                            ? other_options(before, arguments)
                            : std::string();

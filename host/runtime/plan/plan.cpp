@@ -4,7 +4,7 @@
 #include <unordered_set>
 
 #include "host/runtime/base/file_effects.hpp"
-#include "host/runtime/base/secrets/account_passwords.hpp"
+#include "host/runtime/base/secrets/call_inputs.hpp"
 #include "host/runtime/base/secrets/secret_names.hpp"
 #include "host/runtime/base/text/text.hpp"
 #include "host/runtime/base/text/utf8.hpp"
@@ -52,18 +52,25 @@ bool shows_whole(std::string_view diff, std::string_view text) {
   return true;
 }
 
+/// A node's data may be a bare password, so only the page shows it (stdlib/internal/plan/command_input.lua).
+ValueList planned_inputs(const std::string& function, const ValueList& arguments) {
+  return with_inputs_replaced(function, arguments, [](const std::string& input, CallInput kind) {
+    return kind == CallInput::of_node || mentions_secret(input) ? size_of_text(input) : Value(input);
+  });
+}
+
 /// The text of a file is shown only as far as its diff shows it, because only the diff masks the secrets in it.
 ValueList printed_arguments(const Plan::Change& change) {
   constexpr std::size_t kLongestWithoutDiff = 80;
   if (change.sensitive) return hidden_arguments(change.arguments, change.path);
-  auto arguments = without_password_input(change.arguments);
+  auto arguments = planned_inputs(change.function, change.arguments);
   const auto position = new_content_position(change.function);
   const bool is_write = position != 0 && position <= arguments.size();
   const auto* text = is_write ? arguments[position - 1].get_if<std::string>() : nullptr;
   if (text == nullptr) return arguments;
   const bool is_shown = change.diff.empty() ? text->size() <= kLongestWithoutDiff && !mentions_secret(*text)
                                             : shows_whole(change.diff, *text);
-  if (!is_shown) arguments[position - 1] = Opaque{"<" + std::to_string(text->size()) + " bytes>"};
+  if (!is_shown) arguments[position - 1] = size_of_text(*text);
   return arguments;
 }
 
@@ -95,6 +102,7 @@ std::size_t Plan::add_change(const FunctionInfo& function, const journal::Intent
   const auto number = changes_.size() + 1;
   for (auto* outer = caller.get(); outer != nullptr; outer = outer->outer.get()) ++outer->changes;
   lines_.push_back({Line::Kind::change, changes_.size()});
+  const auto said = intent.sensitive ? ValueList() : planned_inputs(function.qualified(), intent.arguments);
   changes_.push_back({.number = number,
                       .function = function.qualified(),
                       .effect = function.effect,
@@ -107,7 +115,7 @@ std::size_t Plan::add_change(const FunctionInfo& function, const journal::Intent
                       .path = intent.path,
                       .sensitive = intent.sensitive,
                       .compared = intent.compared,
-                      .says = words_of(function, intent.sensitive ? ValueList() : intent.arguments, intent.subject),
+                      .says = words_of(function, said, intent.subject),
                       .caller = caller,
                       .comes_after = order_.add(number),
                       .differing = std::exchange(differing_next_, {})});

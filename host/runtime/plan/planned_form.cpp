@@ -3,7 +3,7 @@
 #include <algorithm>
 
 #include "host/runtime/base/file_effects.hpp"
-#include "host/runtime/base/secrets/account_passwords.hpp"
+#include "host/runtime/base/secrets/call_inputs.hpp"
 #include "host/runtime/base/secrets/command_patterns.hpp"
 #include "host/runtime/base/secrets/credentials.hpp"
 #include "host/runtime/base/secrets/secret.hpp"
@@ -84,7 +84,9 @@ Value PlannedForm::form_of(const Value& value, Shown shown) {
   if (const auto* map = value.get_if<ValueMap>()) {
     ValueMap form;
     for (const auto& [name, element] : *map) {
-      const bool is_doubtful = shown == Shown::careful && (speaks_of_credentials(name) || is_masked_name(name));
+      const bool is_input = name == "stdin" || (name == "data" && value.field("op") != nullptr);  // call_inputs.hpp
+      const bool is_doubtful =
+          shown == Shown::careful && (is_input || speaks_of_credentials(name) || is_masked_name(name));
       form.emplace_back(redact(name, TextKind::stored), is_secret_field(name, element)
                                                             ? Value(std::string(kAnySecret))
                                                             : form_of(element, is_doubtful ? Shown::by_digest : shown));
@@ -119,9 +121,9 @@ ValueList PlannedForm::arguments(const std::string& function, const ValueList& a
   const auto given = without_empty_options(arguments);
   // z:set("/app/password", VALUE): the word for credentials stands before the secret.
   bool is_doubtful = is_sensitive_;
-  const auto masked = without_password_input(given);
+  const auto masked = with_inputs_replaced(function, given, [](const std::string&, CallInput) { return Value(); });
   for (std::size_t i = 0; i < given.size(); ++i) {
-    const bool is_content = i + 1 == new_content_position(function) || masked[i] != given[i];
+    const bool is_content = i + 1 == new_content_position(function) || masked[i].is_null();
     form.push_back(form_of(given[i], is_doubtful || is_content ? Shown::by_digest : Shown::careful));
     is_doubtful = is_doubtful || speaks_of_credentials(describe(given[i], std::string::npos));
   }

@@ -108,7 +108,7 @@ function call_identity.text_of(name, arguments)
   local handles, values, has_callback = data_of(name, arguments)
   if has_callback or native.in_sensitive_step() then return name .. " with other arguments" end
   -- A later argument may be the content of a file.
-  local shown = native.short_value(native.parse_json(native.masked_arguments(values))[1])
+  local shown = native.short_value(native.parse_json(native.masked_arguments(values, name))[1])
   return ("%s(%s%s)%s"):format(name, values[1] and shown or "", values[2] and ", ..." or "",
     handles[2] and " on " .. handles[2] or "")
 end

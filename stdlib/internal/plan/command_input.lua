@@ -1,4 +1,5 @@
--- The standard input of a command on the plan page. An input has no names that tell a secret, so in doubt it is hidden.
+-- The standard input of a command, or the data of a node, on the plan page. An input has no names that tell a secret,
+-- so in doubt it is hidden.
 local native = ...
 
 local classifier = native.internal("secrets/classifier")

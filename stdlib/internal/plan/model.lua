@@ -182,7 +182,8 @@ function Builder:line_of(change, note)
     has_input = (has_input or change.input) and not step.is_ready and diff == ""
     local input = has_input and command_input(change.input, change.text .. " " .. table.concat(script or {}, " "))
     local description = text.join(" ", script and change.text:gsub("'.- … %(%d+ lines%)", "SCRIPT", 1) or change.text,
-      permissions_of(change), has_input and not input and "(with input)")
+      permissions_of(change), has_input and not input and not change.operation:find("^Client:")
+        and "(with input)")
     text.append(line.below, text.map(script or {}, function(one) return " " .. one end))
     text.append(line.below, text.map(input or {}, function(one) return " < " .. one end))
     line.label, line.detail = is_named and description or step.name, not is_named and description or nil

@@ -4,6 +4,7 @@ local native = ...
 
 local dropped = native.internal("resume/dropped_steps")
 local effects = native.internal("journal/effects")
+local file_effects = native.internal("file_effects")
 local frames = native.internal("process/frame")
 local points = native.internal("process/points")
 local subjects = native.internal("journal/subjects")
@@ -17,11 +18,14 @@ local REPLACES = { file = true, template = true, copy = true, download = true, l
 ---@type table<string, (fun(change: string, ...): procedure.RecordedStep[])?>
 local watched = {}
 
+---@param change string
 ---@param first any
 ---@param second any
 ---@return string  what the change does, without its options
-local function summary_of(first, second)
-  return native.masked_arguments { first, type(second) == "string" and second or nil }
+local function summary_of(change, first, second)
+  -- The journal has the data of a node as a table, with its size and checksum.
+  local counts = type(second) == "string" or file_effects.of(change).action == "set_node"
+  return change .. native.masked_arguments({ first, counts and second or nil }, change)
 end
 
 --- The summaries of all sent changes, with their functions -> those changes.
@@ -33,10 +37,10 @@ local sent
 ---@return procedure.RecordedStep[]
 local function steps_with_change(change, ...)
   sent = sent or text.grouped(native.sent_changes(0), function(old)
-    return old.called and dropped.recorded(old.step) and old.called .. summary_of(old.arguments[1], old.arguments[2])
+    return old.called and dropped.recorded(old.step) and summary_of(old.called, old.arguments[1], old.arguments[2])
   end)
   local handle = change:find(":", 1, true) and tostring((...))
-  return text.map(sent[change .. summary_of(select(handle and 2 or 1, ...))] or {}, function(old)
+  return text.map(sent[summary_of(change, select(handle and 2 or 1, ...))] or {}, function(old)
     local is_same_server = not handle or handle == "<" .. (old.subject or ""):gsub(" > .*", "") .. ">"
     return is_same_server and dropped.recorded(old.step)
   end)

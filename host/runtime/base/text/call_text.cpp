@@ -3,7 +3,7 @@
 #include <algorithm>
 
 #include "host/runtime/base/file_effects.hpp"
-#include "host/runtime/base/secrets/account_passwords.hpp"
+#include "host/runtime/base/secrets/call_inputs.hpp"
 #include "host/runtime/base/secrets/credentials.hpp"
 #include "host/runtime/base/secrets/secret_names.hpp"
 
@@ -34,7 +34,10 @@ bool may_have_secret(const Value& path, const std::string& content) {
 
 std::string call_text_of(const std::string& function, const ValueList& given, const std::string& subject,
                          std::size_t max_string) {
-  const auto arguments = without_password_input(given);
+  // The short form goes into logs and errors. A question shows what it asks about, unless that may be a secret.
+  const auto arguments = with_inputs_replaced(function, given, [&](const std::string& input, CallInput) {
+    return max_string == kShort || may_have_secret(given[0], input) ? size_of_text(input) : Value(input);
+  });
   const auto content_position = new_content_position(function);
   std::string text;
   for (std::size_t i = 0; i < arguments.size(); ++i) {

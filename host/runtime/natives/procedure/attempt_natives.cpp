@@ -2,6 +2,7 @@
 #include <algorithm>
 
 #include "host/runtime/base/secrets/account_passwords.hpp"
+#include "host/runtime/base/secrets/call_inputs.hpp"
 #include "host/runtime/base/secrets/command_patterns.hpp"
 #include "host/runtime/base/secrets/secret.hpp"
 #include "host/runtime/base/text/json_text.hpp"
@@ -75,11 +76,11 @@ std::vector<std::string> steps_with_open_commands(const std::string& prefix, con
   return paths;
 }
 
-std::string masked_arguments(const RawValue& given) {
+std::string masked_arguments(const RawValue& given, const std::optional<std::string>& function) {
   auto arguments = argument_from_lua(given.state, given.index);
   if (auto* list = arguments.get_if<ValueList>()) {
     hide_bound_passwords(*list);
-    *list = without_password_input(*list);
+    *list = function ? with_checksums_of_inputs(*function, *list) : without_password_input(*list);
   }
   return json_text(journal::to_journal_form(without_passwords_in_commands(arguments)));
 }
@@ -92,8 +93,8 @@ void declare_attempt_natives(Module& natives) {
   natives.observe("attempt_calls", attempt_calls, {{"path"}}, "The `call` and `return` records of that attempt");
   natives.observe("steps_with_open_commands", steps_with_open_commands, {{"prefix"}},
                   "The unfinished steps whose paths begin so, and that have a command that may be running");
-  natives.observe("masked_arguments", masked_arguments, {{"arguments"}},
-                  "A list of arguments as JSON, masked as in the journal");
+  natives.observe("masked_arguments", masked_arguments, {{"arguments"}, {"function"}},
+                  "A list of arguments as JSON, masked as in the journal; without `function`, the inputs stay texts");
 }
 
 }  // namespace opshost::lua
