@@ -70,8 +70,8 @@ if ! is_mariadb; then
   exits 0 "status with it"
 fi
 
-q db1 "CREATE USER few IDENTIFIED BY 'few'; GRANT $(is_mariadb && echo 'SLAVE MONITOR' || echo REPLICATION CLIENT) ON *.* TO few" 2>/dev/null
-(umask 077 && printf '%s\n' '[client]' user=few password=few >few.cnf)
+q db1 "CREATE USER few IDENTIFIED BY 'few-rights'; GRANT $(is_mariadb && echo 'SLAVE MONITOR' || echo REPLICATION CLIENT) ON *.* TO few" 2>/dev/null
+(umask 077 && printf '%s\n' '[client]' user=few password=few-rights >few.cnf)
 discover 10.93.0.11 --defaults-file few.cnf
 exits 2 "an account that sees no replicas"
 mentions "- the replicas of db1 are unknown, because the account may not list them; grant it PROCESS"
