@@ -1,6 +1,7 @@
 #include <sys/stat.h>
 
 #include "bindings/common/argument_checks.hpp"
+#include "bindings/common/environment_from_lua.hpp"
 #include "bindings/common/new_file_mode.hpp"
 #include "bindings/local/files/downloaded.hpp"
 #include "bindings/local/files/file_work.hpp"

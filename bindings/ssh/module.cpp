@@ -1,4 +1,5 @@
 #include "bindings/common/argument_checks.hpp"
+#include "bindings/common/environment_from_lua.hpp"
 #include "bindings/common/new_file_mode.hpp"
 #include "bindings/ssh/config/look_up.hpp"
 #include "bindings/ssh/errors.hpp"

@@ -21,7 +21,7 @@ module.error("secret.reference", "a text is not a reference to a secret",
 
 module.record("CommandOptions", "How to run the command", {
   { "timeout", "duration", "how long the command may take", default = "30s" },
-  { "env", "table<string, string>", "additional environment variables" },
+  { "env", "table<string, string|integer>", "additional environment variables" },
 })
 
 -- Maximum size of the output.

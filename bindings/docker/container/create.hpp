@@ -6,6 +6,7 @@
 #include <string>
 #include <vector>
 
+#include "bindings/common/environment.hpp"
 #include "bindings/docker/container/container.hpp"
 #include "bindings/net/secret_text.hpp"
 
@@ -16,7 +17,7 @@ struct CreateOptions {
   std::optional<std::string> name{};
   std::optional<std::vector<std::string>> command{};
   std::optional<std::vector<std::string>> entrypoint{};
-  std::map<std::string, net::SecretText> env{};
+  place::Environment env{};
   std::map<std::string, std::string> labels{};
   std::optional<std::string> cwd{};
   std::optional<std::string> as_user{};

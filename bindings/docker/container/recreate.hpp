@@ -5,6 +5,7 @@
 #include <optional>
 #include <string>
 
+#include "bindings/common/environment.hpp"
 #include "bindings/docker/container/container.hpp"
 #include "bindings/net/secret_text.hpp"
 
@@ -12,7 +13,7 @@ namespace opshost::docker {
 
 struct RecreateOptions {
   std::optional<std::string> image{};
-  std::map<std::string, net::SecretText> env{};
+  place::Environment env{};
   std::optional<bool> start{};
   std::optional<bool> keep_old{};  ///< nullopt: lua/replacement.lua has found no files outside of mounts
   bool empty_volumes = false;

@@ -7,13 +7,14 @@
 #include <vector>
 
 #include "bindings/common/command.hpp"
+#include "bindings/common/environment.hpp"
 #include "bindings/docker/container/container.hpp"
 #include "host/runtime/base/command.hpp"
 
 namespace opshost::docker {
 
 struct RunOptions : place::RunOptions {
-  std::map<std::string, net::SecretText> env{};
+  place::Environment env{};
   bool pty = false;
   Duration timeout = std::chrono::seconds(60);
 };

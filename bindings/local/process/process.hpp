@@ -6,12 +6,13 @@
 #include <vector>
 
 #include "bindings/common/command.hpp"
+#include "bindings/common/environment.hpp"
 #include "host/runtime/base/command.hpp"
 
 namespace opshost::local {
 
 struct RunOptions : place::RunOptions {
-  std::map<std::string, net::SecretText> env{};
+  place::Environment env{};
   Duration timeout = std::chrono::seconds(60);
 };
 OPSHOST_DERIVED_RECORD(RunOptions, place::RunOptions, "Options for running a program",

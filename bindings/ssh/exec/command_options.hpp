@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "bindings/common/command.hpp"
+#include "bindings/common/environment.hpp"
 #include "host/runtime/base/secrets/secret.hpp"
 
 namespace opshost::ssh {
@@ -15,7 +16,7 @@ namespace opshost::ssh {
 using TrackedChoice = std::variant<bool, std::string>;
 
 struct RunOptions : place::RunOptions {
-  std::map<std::string, net::SecretText> env{};
+  place::Environment env{};
   Secret as_user_password{};
   bool pty = false;
   std::optional<Duration> timeout{};

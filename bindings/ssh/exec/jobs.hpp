@@ -5,6 +5,7 @@
 #include <optional>
 #include <string>
 
+#include "bindings/common/environment.hpp"
 #include "bindings/ssh/exec/command_options.hpp"
 #include "bindings/ssh/transport/connection.hpp"
 #include "host/runtime/base/command.hpp"
@@ -29,7 +30,7 @@ OPSHOST_RECORD(JobStatus, "The status of a job on its host", (state, "its state"
 
 struct JobOptions {
   net::SecretText input{};
-  std::map<std::string, net::SecretText> env{};
+  place::Environment env{};
   std::optional<std::string> cwd{};
   std::optional<std::string> as_user{};
   Secret as_user_password{};

@@ -114,6 +114,8 @@ const Type& type_from_text(const std::string& module, std::string_view text) {
   if (text == "command") return type_of<Command>();
   if (text == "string|secret") return type_of<std::variant<std::string, Secret>>();
   if (text == "string|boolean") return type_of<std::variant<std::string, bool>>();
+  if (text == "string|integer") return type_of<std::variant<std::string, std::int64_t>>();
+  if (text == "string|integer|secret") return type_of<std::variant<std::string, std::int64_t, Secret>>();
   if (text.ends_with("|function")) return record_or_function(module, text);
   if (const auto* type = find_kept(module, text)) return *type;
   if (const auto* type = find_published(module, text)) return *type;

@@ -25,7 +25,7 @@ local function declare_container(module, check_context)
       default = "missing" },
     { "user", "string", "user name at the registry; default: the login of the docker command" },
     { "password", "secret", "its password" },
-    { "env", "table<string, string|secret>", "environment variables; others stay" },
+    { "env", "table<string, string|integer|secret>", "environment variables; others stay" },
     { "command", "string[]", "command and arguments" },
     { "entrypoint", "string[]", "program that the command is passed to" },
     { "labels", "table<string, string>", "labels; it may have others too" },
@@ -67,6 +67,9 @@ require("ops.ensure").container(ctx, engine, "shop", { image = "shop:2.1", resta
     run = function(ctx, engine, name, options)
       check_context(ctx, "ops.ensure.container")
       check_handle(engine, "Engine", "ops.ensure.container", "docker.connect")
+      for variable, value in pairs(options.env or {}) do
+        if native.internal("integers").type(value) == "number" then options.env[variable] = ("%d"):format(value) end
+      end
       return native.internal("ensure/resume/record").call(native.internal("ensure/steps/container"), engine, name,
         options)
     end,

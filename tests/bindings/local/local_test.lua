@@ -76,10 +76,14 @@ test("a deadline around it ends it too", function()
   end)
 end)
 
+test("an integer in env is passed as its digits", function()
+  local result = machine.read({ "printenv", "A", "B", "C" }, { env = { A = 4, B = -1e15, C = 9007199254740993 } })
+  t.equal(result.stdout, "4\n-1000000000000000\n9007199254740993\n")
+end)
+
 test("wrong arguments are named with position, path, expected and got", function()
-  t.raises("usage.argument", 'argument 2 "options.env.PATH": expected string|secret, got number 5', function()
-    machine.read({ "true" }, { env = { PATH = 5 } })
-  end)
+  t.raises("usage.argument", 'argument 2 "options.env.PATH": expected string|integer|secret, got number 0.5',
+    function() machine.read({ "true" }, { env = { PATH = 0.5 } }) end)
   t.raises("usage.argument", 'argument 2 "options": unknown field "timout"; did you mean "timeout"?', function()
     machine.read({ "true" }, { timout = 5 })
   end)

@@ -156,7 +156,7 @@ function Engine:recreate(old, options)
   new.image = options.image or old.image
   for key, value in pairs(options.env or {}) do
     new.env = new.env or {}
-    new.env[key] = value
+    new.env[key] = type(value) == "number" and ("%d"):format(value) or value
   end
   self:rename(old, options.keep_old and name .. ".old-" .. self.ids[old]:sub(1, 12) or nil)
   old.state, old.restart, self.state.containers[name] = "exited", nil, new

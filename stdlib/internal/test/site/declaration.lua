@@ -54,7 +54,7 @@ local function declare_commands(module, class)
     { "in_doubt", '"retry"|"skip"|"stop"|"correct"',
       "--in-doubt; correct: skip if the change was applied, else retry" },
     { "on_failure", '"stop"|"rollback"', "--on-failure" },
-    { "env", "table<string, string>", "environment variables; the run gets no others" },
+    { "env", "table<string, string|integer>", "environment variables; the run gets no others" },
   }
   module.record("RunOptions", "How to run or plan a procedure. Paths start at the test's folder", {
     { "inventory", "string", "--inventory" }, { "limit", "string", "--limit" }, { "scripts", "string", "--scripts" },

@@ -117,7 +117,7 @@ function Site:command_line(command, procedure, options)
     add("project", "none")
     add("sudo_user", options.sudo_user or recorded.sudo)
   end
-  for name, value in pairs(options.env or {}) do self.env[name] = value end
+  for name, value in pairs(options.env or {}) do self.env[name] = tostring(value) end
   if options.yes ~= nil then self.answers.yes = options.yes end
   words[#words + 1] = self.answers.yes and "--yes" or nil
   self.answers.by_path = require("ops.table").merge(self.answers.by_path or {}, options.answers or {})

@@ -17,9 +17,9 @@ in_container("both outputs, the exit code, the words as they are", function(cont
 end)
 
 in_container("env, cwd and as_user", function(container)
-  local result = container:read(ops.shell "echo $GREETING; pwd; id -u", { env = { GREETING = "a=b c" }, cwd = "/tmp",
-    as_user = "1234" })
-  t.equal(result.stdout, "a=b c\n/tmp\n1234\n")
+  local result = container:read(ops.shell "echo $GREETING $N; pwd; id -u", { env = { GREETING = "a=b c", N = 4 },
+    cwd = "/tmp", as_user = "1234" })
+  t.equal(result.stdout, "a=b c 4\n/tmp\n1234\n")
 end)
 
 in_container("every byte survives stdin and stdout", function(container)

@@ -31,8 +31,9 @@ test("a program that does not read its stdin ends all the same", function()
 end)
 
 test("env and cwd", function()
-  local result = host:read(ops.shell "echo $GREETING; pwd", { env = { GREETING = "it's me" }, cwd = "/usr/lib" })
-  t.equal(result.stdout, "it's me\n/usr/lib\n")
+  local result = host:read(ops.shell "echo $GREETING $N; pwd",
+    { env = { GREETING = "it's me", N = 4 }, cwd = "/usr/lib" })
+  t.equal(result.stdout, "it's me 4\n/usr/lib\n")
   t.raises("ssh.cwd", name .. ': cwd "/no/such" cannot be entered; stderr: /bin/sh: 1: cd: '
     .. "can't cd to /no/such", function() host:read({ "pwd" }, { cwd = "/no/such" }) end)
 end)
