@@ -129,6 +129,8 @@ struct Operand {
   bool is_double = true;        ///< false: `nearest` may have lost digits
 };
 
+bool has_fraction(const Operand& operand) { return std::floor(operand.nearest) != operand.nearest; }
+
 std::optional<Operand> operand_at(lua_State* state, int index, bool takes_text) {
   if (lua_type(state, index) == LUA_TNUMBER || (takes_text && lua_isnumber(state, index) != 0)) {
     const double number = lua_tonumber(state, index);
@@ -229,6 +231,10 @@ int int64_arithmetic(lua_State* state) {
   // A division by zero is not finite either.
   if (!std::isfinite(result) || (one->is_double && other->is_double && is_exact(result))) {
     push_whole_as_int64(state, result);
+    return 1;
+  }
+  if (has_fraction(*one) || has_fraction(*other)) {
+    lua_pushnumber(state, result);
     return 1;
   }
   if (one->whole && other->whole && push_exact_result(state, Symbol, *one->whole, *other->whole)) return 1;

@@ -91,12 +91,14 @@ t.test("from 2^53 on, a result is exact or an error", function()
   end
   t.equal(error_of(function() return time * 11 end), "1700000000999999999 * 11 would lose digits; from 2^53 on, use "
     .. "whole numbers with a whole result of at most 64 bits, or round the operands with ops.float")
-  for _, fn in ipairs { function() return time + 0.5 end, function() return time / 2 end,
+  for _, fn in ipairs { function() return time / 2 end,
     function() return time ^ 2 end, function() return -18446744073709551615 end, function() return time * time end,
     function() return time + "1700000000999999999" end, function() return time == tonumber(tostring(time)) end } do
     t.truthy(error_of(fn):find("would lose digits"))
   end
-  t.equal(ops.float(time) * 0.5, 8.500000005e17)
+  t.equal({ time * 0.5, 0.5 * time, time / 2.5, time + 0.5, time * "0.5" },
+    { 8.500000005e17, 8.500000005e17, 6.800000004e17, 1.700000001e18, 8.500000005e17 })
+  t.equal(tostring(9223372036854775807 * 0.8), "7.3786976294838e+18")
 end)
 
 t.test("comparisons, sorting and pairs go by value", function()
