@@ -3,6 +3,7 @@
 #include <charconv>
 
 #include "host/runtime/declare/handle.hpp"
+#include "host/runtime/declare/shapes.hpp"
 
 namespace opshost::mysql {
 
@@ -17,17 +18,18 @@ void push_number(lua_State* state, ValueForm form, std::string_view text) {
     for (const char byte : text) value = value << 8 | static_cast<unsigned char>(byte);
     return lua::push_unsigned(state, value);
   }
-  if (form == ValueForm::integer) {
-    std::int64_t value = 0;
-    if (std::from_chars(text.data(), end, value).ptr == end) return lua::push_integer(state, value);
-  } else if (form == ValueForm::unsigned_integer) {
-    std::uint64_t value = 0;
-    if (std::from_chars(text.data(), end, value).ptr == end) return lua::push_unsigned(state, value);
-  } else {
+  const std::from_chars_result whole{.ptr = end, .ec = {}};
+  if (form == ValueForm::number) {
     double value = 0;
-    if (std::from_chars(text.data(), end, value).ptr == end) return lua_pushnumber(state, value);
+    if (std::from_chars(text.data(), end, value) == whole) return lua_pushnumber(state, value);
+  } else if (text.starts_with('-')) {
+    std::int64_t value = 0;
+    if (std::from_chars(text.data(), end, value) == whole) return lua::push_integer(state, value);
+  } else {
+    std::uint64_t value = 0;
+    if (std::from_chars(text.data(), end, value) == whole) return lua::push_unsigned(state, value);
   }
-  push_text(state, text);  // not a number after all: keep the text
+  push_text(state, text);  // a DECIMAL beyond 64 bits, or no number after all
 }
 
 /// Pushes {columns = {names}, column_info = {records}}, the fields that the metatables provide.
@@ -53,9 +55,21 @@ void wrap_in_metatable(lua_State* state, bool of_list) {
   lua_setfield(state, -2, "__index");
 }
 
+/// Makes the table on top of the stack raise an error for names that are no columns.
+void refuse_other_names(lua_State* state, const std::vector<Column>& columns) {
+  luaL_Buffer shape;
+  luaL_buffinit(state, &shape);
+  luaL_addlstring(&shape, "", 1);
+  for (const Column& column : columns) luaL_addlstring(&shape, column.name.c_str(), column.name.size() + 1);
+  luaL_pushresult(&shape);
+  lua::push_shape_metatable(state);
+  lua_setmetatable(state, -2);
+}
+
 /// Pushes the metatable of the rows, then that of their list. Each has fields of its own: a script may sort them.
 void push_metatables(lua_State* state, const Fetched& fetched) {
   push_about(state, fetched);
+  refuse_other_names(state, *fetched.columns);
   push_about(state, fetched);
   if (fetched.more) {
     lua::push(state, fetched.more);

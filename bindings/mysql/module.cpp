@@ -219,8 +219,11 @@ void declare(Module& module) {
       "refused.\n\n"
       "Statements that depend on one connection, such as USE, BEGIN, LOCK TABLES and SET without GLOBAL, need "
       "`session()` or `transaction()`. Elsewhere they raise `mysql.needs_session`.\n\n"
-      "Integers are exact (from 10^14 they are `ops.int64`), BIT and YEAR too. DECIMAL, dates, times and JSON are the "
-      "server's text, BLOBs its bytes, FLOAT and DOUBLE numbers. NULL is nil: `row.columns` lists the names.");
+      "Integers are exact (from 10^14 they are `ops.int64`), BIT and YEAR too. So is a DECIMAL of scale 0, such as "
+      "the SUM of integers, unless it has more than 64 bits. Other DECIMALs, dates, times and JSON are the server's "
+      "text, BLOBs its bytes, FLOAT and DOUBLE numbers.\n\n"
+      "NULL is nil, and `row.columns` lists the names. Reading any other name raises `usage.unknown_name`; names are "
+      "case-sensitive. For a column that only some servers have, write `rawget(row, \"Using_Gtid\")`.");
   module.observe("connect", connect, {{"options", "the server and the login"}},
                  "Create a handle for a server; it connects on the first call", Raises{"mysql.defaults_file"},
                  Example{"local mysql = require \"mysql\"\n"

@@ -21,13 +21,15 @@ ValueForm form_of(const MYSQL_FIELD& field) {
     case MYSQL_TYPE_BIT:
       return ValueForm::bits;
     case MYSQL_TYPE_YEAR:
-      return ValueForm::unsigned_integer;
     case MYSQL_TYPE_TINY:
     case MYSQL_TYPE_SHORT:
     case MYSQL_TYPE_INT24:
     case MYSQL_TYPE_LONG:
     case MYSQL_TYPE_LONGLONG:
-      return is_unsigned(field) ? ValueForm::unsigned_integer : ValueForm::integer;
+      return ValueForm::integer;
+    case MYSQL_TYPE_DECIMAL:
+    case MYSQL_TYPE_NEWDECIMAL:
+      return field.decimals == 0 ? ValueForm::integer : ValueForm::bytes;
     case MYSQL_TYPE_FLOAT:
     case MYSQL_TYPE_DOUBLE:
       return ValueForm::number;

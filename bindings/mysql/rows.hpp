@@ -16,11 +16,10 @@ struct st_mysql_res;
 namespace opshost::mysql {
 
 enum class ValueForm : std::uint8_t {
-  integer,  ///< a Lua number below 10^14, otherwise an ops.int64
-  unsigned_integer,
-  bits,    ///< BIT: an unsigned integer, most significant byte first
-  number,  ///< FLOAT and DOUBLE
-  bytes,   ///< everything else: text, exact decimals, dates, blobs
+  integer,  ///< a Lua number below 10^14, otherwise an ops.int64; text beyond 64 bits
+  bits,     ///< BIT: an unsigned integer, most significant byte first
+  number,   ///< FLOAT and DOUBLE
+  bytes,    ///< everything else: text, decimals with a fraction, dates, blobs
 };
 
 struct Column {

@@ -7,6 +7,7 @@ local raw_pcall, raw_error = native.pcall, error
 local is_stop = native.is_stop
 local is_object = native.internal("object").is_object
 local overlooked = native.internal("overlooked")
+local shapes = native.internal("shapes")
 
 local fan_out = {}
 
@@ -207,7 +208,7 @@ fan_out.group_error = group_error
 
 local function settle(results)
   for i = 1, #results do
-    local result = results[i]
+    local result = shapes.set(results[i], overlooked.ITEM)
     if result.ok then
       results.succeeded[#results.succeeded + 1] = result
     elseif not result.skipped then

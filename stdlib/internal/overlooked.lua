@@ -3,9 +3,11 @@
 -- checking. Printing the item or writing it as JSON does not.
 local native = ...
 
+local shapes = native.internal("shapes")
+
 local raw_next = next
 
-local overlooked = {}
+local overlooked = { ITEM = shapes.new("ItemResult", { "item", "ok", "value", "error", "skipped" }) }
 
 -- The hidden fields of unchecked items: { ok, error, key }.
 local kept = setmetatable({}, { __mode = "k" })
@@ -20,7 +22,7 @@ local function look_at(result)
   if not hidden then return end
   kept[result] = nil
   if failures[hidden.key] == hidden then failures[hidden.key] = nil end
-  setmetatable(result, nil)
+  shapes.set(setmetatable(result, nil), overlooked.ITEM)
   if rawget(result, "ok") == nil then result.ok = hidden.ok end
   if rawget(result, "error") == nil then result.error = hidden.error end
 end
@@ -28,7 +30,7 @@ overlooked.look_at = look_at
 
 local failed_metatable = {
   __index = function(result, field)
-    if not HIDDEN[field] then return nil end
+    if not HIDDEN[field] then return shapes.metatable(overlooked.ITEM).__index(result, field) end
     look_at(result)
     return rawget(result, field)
   end,

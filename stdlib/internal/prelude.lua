@@ -114,11 +114,13 @@ end
 ---@field result "nothing"|"object"|"value"  an object is a record or a handle
 ---@field is_repeatable boolean?  whatever its options are
 ---@field is_helper boolean?  it is written in Lua, and makes its changes with other functions
+---@field as_result (fun(value: any): any)?  gives a recorded result its declared type; nil for a helper
 
 --- Wraps a function that waits or changes something. While `native.intercept` is set, it gets each call as
 --- intercept(called, fn, ...): see engine/replay/calls.lua. engine/plans/planned_loop.lua sees the reads of a plan.
-function native.interceptable(fn, name, access, result, is_repeatable, is_helper)
-  local called = { name = name, access = access, result = result, is_repeatable = is_repeatable, is_helper = is_helper }
+function native.interceptable(fn, name, access, result, is_repeatable, is_helper, as_result)
+  local called = { name = name, access = access, result = result, is_repeatable = is_repeatable,
+    is_helper = is_helper or nil, as_result = as_result }
   local function planned_read(...) return native.around_planned_read(name, fn, ...) end
   return function(...)
     local intercept, call = native.intercept, native.around_planned_read and access == "read" and planned_read or fn

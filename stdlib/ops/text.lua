@@ -162,16 +162,9 @@ local function titles_by_field(header)
   local titles = split_fields(header)
   if titles[#titles] == "on" and titles[#titles - 1] == "Mounted" then
     titles[#titles - 1], titles[#titles] = "Mounted on", nil
-    return titles, true
   end
-  return titles, false
+  return titles
 end
-
--- As nil, the likely name `mounted` would match no mount point, without an error.
-local ROW_OF_DF = { __index = function(_, name)
-  if name ~= "mounted" then return nil end
-  error(native.new_error("usage.unknown_name", 'a row of df has no field "mounted"; did you mean "mounted_on"?'), 0)
-end }
 
 local function cells_by_field(line, names)
   local cells, record = split_fields(line, nil, #names), {}
@@ -195,16 +188,17 @@ print(rows[1].pid, rows[1].cmd)]],
     if not header or not header:find("%S") then header_error(header or "", "is empty") end
     local records = {}
     local by_place = options.by == "place"
-    local titles, is_df = by_place and titles_by_place(header, options.names) or options.names, false
-    if not titles then titles, is_df = titles_by_field(header) end
+    local titles = by_place and titles_by_place(header, options.names) or options.names or titles_by_field(header)
     local names = {}
     for i, title in ipairs(by_place and titles.list or titles) do
       names[i] = field_name(by_place and title.name or title)
     end
+    local shapes = native.internal("shapes")
+    local shape = shapes.new("", names)
     for _, line in ipairs(list) do
       if line:find("%S") then
-        records[#records + 1] = by_place and cells_by_place(line, titles, names) or cells_by_field(line, names)
-        if is_df then setmetatable(records[#records], ROW_OF_DF) end
+        local cells = by_place and cells_by_place(line, titles, names) or cells_by_field(line, names)
+        records[#records + 1] = shapes.set(cells, shape)
       end
     end
     return records

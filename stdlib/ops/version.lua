@@ -164,6 +164,10 @@ local function compare(one, other)
   return result
 end
 
+local shapes = native.internal("shapes")
+local FIELDS = shapes.metatable(shapes.new("Version",
+  { "text", "numbers", "pre_release", "epoch", "patch_level", "build_date", "revision", "revisions" }))
+metatable.__index = function(version, name) return FIELDS.__index(version, name) end
 metatable.__tostring = function(version) return version.text end
 metatable.__concat = function(one, other) return tostring(one) .. tostring(other) end
 metatable.__eq = function(one, other) return compare(one, other) == 0 end

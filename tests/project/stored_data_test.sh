@@ -58,6 +58,16 @@ opens failed 7 failed "reload" 2
 opens take_back 7 "done" "write the script" 0
 same "the rows of the take-back" 3 "$(shown '.records[-1].value.take_back.restored')"
 
+restore unknown_field
+touch ready
+run resume last
+exits 1 "a run of 0.8.0 that reads an unknown field does not continue"
+said 'mark.lua:3: a FileInfo has no field "mood"'
+run resume last --rollback
+exits 0 "it rolls back"
+said "It reads as nil, because an older opshost began this run."
+logged "body:nil undo:nil"
+
 restore copied
 same "the copy of a journal" "Release the shop" "$(OPSHOST_STATE=/mnt/case/ops1 shown '.records[0].summary')"
 

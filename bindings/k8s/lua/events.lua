@@ -7,6 +7,7 @@ local objects = native.internal("k8s/objects")
 local past_time = native.internal("k8s/past_time")
 local requests = native.internal("k8s/connection/requests")
 local calendar = native.internal("calendar")
+local shapes = native.internal("shapes")
 local waiting = native.internal("waiting")
 
 local events = {}
@@ -18,6 +19,8 @@ module.record("EventOptions", "Options for reading events", {
   { "all_namespaces", "boolean", "true: those of all namespaces", default = false },
   { "timeout", "duration", "timeout of one request; default: the connection's" },
 })
+
+local EVENT = shapes.new("ClusterEvent", { "time", "type", "reason", "about", "text", "count", "namespace" })
 
 -- Events of several generations: a series of its own, a count, a single one.
 local function time_of(document)
@@ -76,7 +79,7 @@ function events.of(cluster, options)
     function(document)
       local event = event_of(document)
       event.namespace = options.all_namespaces and document.metadata.namespace or nil
-      if event.time >= first then list[#list + 1] = event end
+      if event.time >= first then list[#list + 1] = shapes.set(event, EVENT) end
     end)
   if #list == 0 then objects.check_namespace(cluster, kind, place) end
   table.sort(list, function(one, other)

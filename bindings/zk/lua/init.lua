@@ -5,6 +5,7 @@ local declare = native.internal("declare")
 local ensemble = native.internal("zk/ensemble")
 local inventory = native.internal("zk/inventory")
 local locking = native.internal("zk/locking")
+local shapes = native.internal("shapes")
 
 local hidden = native.hidden("zk")
 local raw_error = error
@@ -77,9 +78,11 @@ local function next_change(changes, time)
   return nil, not hidden.follow_fresh(changes) and change or nil
 end
 
+local NODE = shapes.new("Node", { "path", "data", "stat" })
+
 local function node_of(change)
   if not change.exists then return nil end
-  return { path = change.path, data = change.data, stat = change.stat }
+  return shapes.set({ path = change.path, data = change.data, stat = change.stat }, NODE)
 end
 
 local function has_reached(reached, node)

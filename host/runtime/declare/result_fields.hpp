@@ -1,5 +1,5 @@
 #pragma once
-// Raises an error when a script reads a misspelt field of a result.
+// Raises an error when a script reads a field that the type of a record lacks.
 #include <lua.hpp>
 #include <optional>
 #include <string>
@@ -9,7 +9,7 @@
 
 namespace opshost::lua {
 
-/// The field that was probably meant: the nearest name, or the one that other tools call so ("rc").
+/// The most similar field, for a message.
 std::optional<std::string> meant_field(const Type& record, std::string_view name);
 
 /// Adds this check to the table on top of the stack. May raise (memory).

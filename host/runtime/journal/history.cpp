@@ -65,6 +65,11 @@ void History::apply(const Record& record) {
   const auto path = record.text("path");
   if (kind == "attempt" || kind == "call" || kind == "return" || kind == "acted" || kind == "end") {
     if (auto* known = step(path)) apply_to_step(*known, record);
+    // The shapes of a step's value (stdlib/internal/shapes.lua) are replaced with that value.
+    if ((kind == "acted" || kind == "end") && record.field("value") != nullptr) {
+      recorded_.erase("shapes:" + path);
+      if (const auto* shapes = record.field("shapes")) recorded_["shapes:" + path].fields = {{"shapes", *shapes}};
+    }
     return;
   }
   if (kind == "note" || kind == "outcome") {

@@ -4,6 +4,7 @@
 #include "host/runtime/declare/module_list.hpp"
 #include "host/runtime/declare/normalize.hpp"
 #include "host/runtime/declare/returned.hpp"
+#include "host/runtime/declare/shapes.hpp"
 #include "host/runtime/declare/type_text.hpp"
 #include "host/runtime/gate/words.hpp"
 #include "host/runtime/lua/error_object.hpp"
@@ -12,6 +13,7 @@
 #include "host/runtime/lua/sandbox/read_only.hpp"
 #include "host/runtime/lua/unknown.hpp"
 #include "host/runtime/lua/vm.hpp"
+#include "host/runtime/natives/declaration_tables.hpp"
 #include "host/runtime/natives/natives.hpp"
 
 namespace opshost::lua {
@@ -226,29 +228,10 @@ const Type& returned_type(const FunctionInfo& info) {
 }
 
 /// True if the result has something to mark: see watch_result.
-bool is_watched(const Type& type) {
-  return type.kind == Kind::record || type.kind == Kind::function || has_lists(type);
-}
-
-/// Gives the tables of the list a metatable that names their record.
-void note_elements(lua_State* state, int list, const Type& record) {
-  lua_createtable(state, 0, 1);
-  note_record(state, record);
-  const int about = lua_gettop(state);
-  const auto count = static_cast<int>(lua_objlen(state, list));
-  for (int i = 1; i <= count; ++i) {
-    lua_rawgeti(state, list, i);
-    if (lua_istable(state, -1) && lua_getmetatable(state, -1) == 0) {
-      lua_pushvalue(state, about);
-      lua_setmetatable(state, -2);
-    }
-    lua_settop(state, about);
-  }
-  lua_pop(state, 1);
-}
+bool is_watched(const Type& type) { return has_records(type) || type.kind == Kind::function || has_lists(type); }
 
 // watch(...) -> the same values; the first one is now known as what the function declares. A record refuses
-// misspelt fields; a function is a stream, because no function of stdlib returns another one. Upvalue 1: the Type
+// other fields; a function is a stream, because no function of stdlib returns another one. Upvalue 1: the Type
 int watch_result(lua_State* state) {
   const auto& type = *static_cast<const Type*>(lua_touserdata(state, lua_upvalueindex(1)));
   note_returned_lists(state, 1, type);
@@ -256,17 +239,32 @@ int watch_result(lua_State* state) {
     lua_pushvalue(state, 1);
     mark_stream(state);
     lua_pop(state, 1);
-  } else if (lua_type(state, 1) == LUA_TTABLE && type.kind == Kind::list) {
-    if (type.element->kind == Kind::record) note_elements(state, 1, *type.element);
-  } else if (lua_type(state, 1) == LUA_TTABLE && type.kind != Kind::map) {
-    const bool has_metatable = lua_getmetatable(state, 1) != 0;
-    if (!has_metatable) {
-      lua_pushvalue(state, 1);
-      watch_fields(state, type);
-    }
-    lua_pop(state, 1);
   }
+  watch_records(state, 1, type);
   return lua_gettop(state);
+}
+
+// as_declared(value, type) -> the value, whose records now refuse other fields. `type` is from native.declarations
+int as_declared(lua_State* state) {
+  return native_body(state, [state] {
+    watch_records(state, 1, declared_type_at(state, 2));
+    lua_settop(state, 1);
+    return 1;
+  });
+}
+
+// shape_metatable(shape) -> the metatable for tables of this shape
+int shape_metatable(lua_State* state) {
+  luaL_checktype(state, 1, LUA_TSTRING);
+  lua_settop(state, 1);
+  push_shape_metatable(state);
+  return 1;
+}
+
+// has_strict_fields() -> boolean: false in a run that opshost 0.8.0 began
+int native_has_strict_fields(lua_State* state) {
+  lua_pushboolean(state, has_strict_fields(state) ? 1 : 0);
+  return 1;
 }
 
 // returned_list(list) -> the list, which is then known like one that a function has declared
@@ -383,6 +381,9 @@ void add_declare_natives(lua_State* state) {
   set_native(state, "declare_handle", declare_handle);
   set_native(state, "new_lua_handle", new_lua_handle);
   set_native(state, "is_lua_handle", native_is_lua_handle);
+  set_native(state, "as_declared", as_declared);
+  set_native(state, "shape_metatable", shape_metatable);
+  set_native(state, "has_strict_fields", native_has_strict_fields);
   set_native(state, "returned_list", returned_list);
   set_native(state, "is_returned_list", native_is_returned_list);
   set_native(state, "declare_error", declare_error);

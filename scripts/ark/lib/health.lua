@@ -153,7 +153,8 @@ function M.check(engine, container, port_label, more)
     check.said = both[2]
     local result, failure = ops.try(function() return run_until_due(engine, container, command, port, both[1]) end,
       { "docker.exit", "docker.timeout", "docker.not_running", "docker.not_found" })
-    check.state = result and (result.exit_code == 0 and "healthy" or result.is_unknown and "unknown") or "failing"
+    check.state = result and (result.exit_code == 0 and "healthy" or rawget(result, "is_unknown") and "unknown")
+      or "failing"
     local said = failure and failure.message or last_line(result.stderr) or last_line(result.stdout)
     check.says = server_text.message(said)
     check.timed_out = failure and failure.code == "docker.timeout" or nil

@@ -243,9 +243,13 @@ end
 function Group:survey(absent)
   local databases = {}
   for _, server in ipairs(self:others(absent)) do databases[server.name] = server.db end
-  ---@type table
   local seen = mysql.topology(databases, { max_lag = settings.max_lag, timeout = settings.times.query })
-  local survey = { members = seen.members, writable = seen.writable, problems = seen.problems, by_name = {} }
+  local survey = { members = {}, writable = seen.writable, problems = seen.problems, by_name = {} }
+  -- Plain copies, because a record would raise an error for an added field that is nil.
+  for i, member in ipairs(seen.members) do
+    survey.members[i] = {}
+    for name, value in pairs(member) do survey.members[i][name] = value end
+  end
   if absent then
     table.insert(survey.members, { name = absent, reachable = false,
       error = { code = "mysql.unreachable", message = "its host does not answer" } })

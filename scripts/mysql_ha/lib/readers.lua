@@ -26,7 +26,7 @@ function readers.registered(db, release)
   local is_new = not release:find("MariaDB", 1, true) and version.compare(release:match("^[%d.]*%d"), "8.0.22") >= 0
   local rows = rows_of(db, is_new and "SHOW REPLICAS" or "SHOW SLAVE HOSTS")
   local found = rows and list.map(rows, function(row)
-    return { id = tostring(row.Server_id or row.Server_Id), host = row.Host ~= "" and row.Host or nil,
+    return { id = tostring(rawget(row, "Server_id") or row.Server_Id), host = row.Host ~= "" and row.Host or nil,
       port = row.Port ~= 0 and row.Port or nil }
   end)
   if found then table.sort(found, function(a, b) return tonumber(a.id) < tonumber(b.id) end) end

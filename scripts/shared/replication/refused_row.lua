@@ -87,7 +87,7 @@ local function differences(row, other, options)
   local parts = {}
   for _, column in ipairs(row.columns) do
     local text = tostring(row[column])
-    if not other or text ~= tostring(other[column]) then
+    if not other or text ~= tostring(rawget(other, column)) then
       parts[#parts + 1] = is_secret(column, options) and column .. " (not shown)"
         or server_text.message(("%s = %s"):format(column, #text > LONGEST and text:sub(1, LONGEST) .. "..." or text))
     end

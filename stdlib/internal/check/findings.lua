@@ -90,6 +90,9 @@ return function(source, file, declarations, script, has_private_variables)
   if has_context or source:find("require", 1, true) then
     read_with(native.internal("check/computed_values"), source, scope)
   end
+  if source:find("mysql", 1, true) and source:find("[\"']%-?%d+[\"']") then
+    read_with(native.internal("check/row_values"), source, scope)
+  end
   scope.has_private_variables = has_private_variables
   if has_context then read_with(native.internal("check/step_functions"), source, scope) end
   if scope.defines_procedure and scope.sources[1] then native.internal("check/sources")(scope, source, file) end

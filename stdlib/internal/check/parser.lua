@@ -175,6 +175,7 @@ statements["for"] = function(self)
     -- ipairs returns the position first, a stream only its elements.
     elements[iterated.is_ipairs and 2 or 1] = Declarations.value(iterated.type.element, iterated.via)
   end
+  elements = iterated and iterated.elements or elements
   self:expect("do")
   self.scope:open()
   for i = 1, #names do self.scope:declare(names[i], elements[i]) end

@@ -148,7 +148,6 @@ end
 ---@return check.Finding
 function problems.missing_option(record, name) return { text = ('%s needs a field "%s"'):format(record.name, name) } end
 
---- Without a similar name it is only a suspicion: the script may test values of several types.
 ---@param record table
 ---@param name string
 ---@return check.Finding
@@ -156,8 +155,7 @@ function problems.result_field(record, name)
   local meant = native.meant_field(record, name)
   local names = text.map(record.fields, function(field) return field.name end)
   local hint = meant and ('did you mean "%s"?'):format(meant) or "it has " .. table.concat(names, ", ")
-  return { is_mistake = meant ~= nil, is_missing = true, field = name,
-    text = ('a %s has no field "%s"; %s'):format(record.name, name, hint) }
+  return { is_missing = true, field = name, text = ('a %s has no field "%s"; %s'):format(record.name, name, hint) }
 end
 
 ---@param callback check.Expected
@@ -167,6 +165,15 @@ function problems.not_boolean(callback, type)
   local is_list = type.kind == "list"
   return { text = ('"%s" of %s must return a boolean, not a %s; compare it, as in `%s`'):format(
     callback.name, callback.call, is_list and "list" or type.name, is_list and "#list > 0" or "value ~= nil") }
+end
+
+--- Only a suspicion: the column may have text.
+---@param column string
+---@param digits string
+---@return check.Finding
+function problems.row_and_digits(column, digits)
+  return { is_mistake = false, field = column, text = ('the column "%s" is compared with the string "%s", which no '
+    .. "number equals. Remove the quotes, or if the column has text, use tostring"):format(column, digits) }
 end
 
 --- Only a suspicion: another file may have created a table with this key.

@@ -7,6 +7,7 @@ local run = native.internal("process/run")
 local frames = native.internal("process/frame")
 local planned = native.internal("engine/plans/planned")
 local replay = native.internal("process/replay")
+local shapes = native.internal("shapes")
 
 local raw_pcall, raw_error = native.pcall, error
 local fail = frames.fail
@@ -22,7 +23,7 @@ local function seen_text(seen) return seen == nil and "" or "; seen: " .. native
 --- The value of a fact in a plan. If it is unknown, `assume` is used; nil: the unknown is passed on.
 local function planned_fact(path, fn, assume)
   local behind, _, ok, value = planned.look(fn)
-  if ok then ok, value = raw_pcall(native.plain_data, value) end
+  if ok then ok, value = raw_pcall(shapes.copy, value) end
   if ok then
     if behind then
       planned.remark_stale("stale value", path, "as read before change ", behind)
@@ -54,7 +55,7 @@ function recorded.fact(name, fn, options)
   local function read(entry)
     if run.resume_plan then return planned_fact(path, fn, options.assume) end
     local value = tracked(path .. " (fact)", { done = fn }, function() return (frames.reading(fn)) end)
-    return entry:record_value(value)
+    return entry:record_with_shapes(value)
   end
   local may_be_stale = can_be_stale(frame, fn, options)
   if record and may_be_stale then
@@ -62,7 +63,7 @@ function recorded.fact(name, fn, options)
   end
   if record then
     variables().restore(path .. " (fact)", { done = fn })
-    return native.guard_cut_stdout(record.value)
+    return native.guard_cut_stdout(shapes.restore(record.value, record.shapes))
   end
   if options.if_unrecorded ~= nil and replay.skips(path) then return options.if_unrecorded end
   if frames.replaying_for_cleanup() then frames.unwind(path) end

@@ -9,6 +9,7 @@ local doubt = native.internal("operator/questions/doubt")
 local points = native.internal("process/points")
 local repair = native.internal("operator/questions/repair")
 local step_options = native.internal("engine/step_options")
+local shapes = native.internal("shapes")
 local step_result = native.internal("engine/step_result")
 local tracked = native.internal("engine/replay/tracked")
 
@@ -42,7 +43,7 @@ local function record_with(step, kind, fields, value)
     native.record(kind, fields, true, fields.state ~= "skipped" and may_sync_later(step))
     return nil
   end
-  return native.record_value(kind, fields, value, true)
+  return shapes.record(kind, fields, value, true)
 end
 
 --- Logs progress: shown at a terminal without a live picture, with --verbose, and in the file of --log.
@@ -71,7 +72,7 @@ local function finish(step, state, seen, value, by)
   tell(step, state == "already" and "already done" or state)
   if state == "already" then points.call("step_idle", step.path, step.options.run) end
   local record = native.step_state(step.path)
-  return step_result.new(step.path, record.changed, record.seen, record.value)
+  return step_result.new(step.path, record.changed, record.seen, step_result.value_in(step.path, record))
 end
 
 --- Records a failed step and adds its path to the error.

@@ -211,7 +211,7 @@ end
 local function keep(step, record)
   if not points.call("step_kept", step, record) then variables().restore(step.path, step.options) end
   if record.state == "already" and run.mode == "run" then points.call("step_idle", step.path, step.options.run) end
-  return step_result.new(step.path, record.changed, record.seen, record.value)
+  return step_result.new(step.path, record.changed, record.seen, step_result.value_in(step.path, record))
 end
 
 -- Notes what a rollback needs to know about a step of the script.

@@ -6,6 +6,7 @@ local hook_errors = native.internal("engine/hook_errors")
 local run = native.internal("process/run")
 local frames = native.internal("process/frame")
 local doubt = native.internal("operator/questions/doubt")
+local shapes = native.internal("shapes")
 local stored_error = native.internal("journal/stored_error")
 local tolerated = native.internal("engine/tolerated")
 
@@ -73,7 +74,7 @@ local function replay_try(record, name, path, body, codes)
   hook_errors.replay(path)
   if record.failed_hosts then tolerated.add_final(path, record.failed_hosts) end
   tolerated.end_try(path, record.ok)
-  if record.ok then return record.value end
+  if record.ok then return shapes.restore(record.value, record.shapes) end
   -- A journal of 0.1.0 has only `error`, without long texts.
   return nil, stored_error.restore(record.value or record.error)
 end
@@ -107,7 +108,7 @@ function try.run(name, fn, codes)
     if run.mode == "plan" then return planned_value(value) end
     local fields = { path = path, ok = true, failed_hosts = tolerated.record_final(path) }
     -- The next intent syncs a plain success. After a power cut before that, a resume passes through the body again.
-    value = native.record_value("try", fields, value, false, value == nil and not fields.failed_hosts)
+    value = shapes.record("try", fields, value, false, value == nil and not fields.failed_hosts)
     tolerated.end_try(path, true)
     return value
   end

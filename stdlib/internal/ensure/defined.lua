@@ -42,7 +42,7 @@ local ABSENT = native.internal("ensure/absent_value")
 ---@param copies table<table, table?>
 ---@return any
 local function without_returned_lists(value, copies)
-  if type(value) ~= "table" or getmetatable(value) then return value end
+  if type(value) ~= "table" or not native.internal("shapes").is_data(value) then return value end
   if copies[value] then return copies[value] end
   local copy = {}
   copies[value] = copy

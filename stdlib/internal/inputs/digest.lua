@@ -3,6 +3,7 @@
 local native = ...
 
 local run = native.internal("process/run")
+local shapes = native.internal("shapes")
 local text = native.internal("front/text")
 
 local digest = {}
@@ -43,7 +44,7 @@ local function canonical(value, visiting)
   if type(value) == "string" then return #value .. ":" .. value end
   local secret = type(value) == "userdata" and native.reveal(value)
   if secret then return canonical(secret, visiting) end
-  local name = (type(value) ~= "table" or getmetatable(value)) and tostring(value):gsub("0x%x+", "") or ""
+  local name = (type(value) ~= "table" or not shapes.is_data(value)) and tostring(value):gsub("0x%x+", "") or ""
   if type(value) ~= "table" or visiting[value] then return name end
   visiting[value] = true
   local entries = {}

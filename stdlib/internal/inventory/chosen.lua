@@ -11,6 +11,18 @@ local known, given, corrected, of_run
 
 local loaded = {}
 
+local declared_host
+
+---@return table  the declaration of InventoryHost
+local function host_type()
+  if not declared_host then
+    native.internal("inventory/module")
+    local types = native.declarations("ops.inventory").types
+    declared_host = native.internal("front/text").find(types, "InventoryHost", "name")
+  end
+  return declared_host
+end
+
 ---@return table
 local function module() return native.internal("inventory/module") end
 
@@ -168,6 +180,7 @@ end
 ---@return table
 local function unpacked(from, name)
   local host = packed_hosts().unpack(from.by_name[name], from.by_name)
+  if native.has_strict_fields() then native.as_declared(host, host_type()) end
   native.internal("inventory/blanked_values").guard(host)
   return prepare(host)
 end

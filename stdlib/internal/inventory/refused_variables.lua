@@ -66,11 +66,13 @@ local function guarded(owner, load)
   local refused = rawget(owner, "refused") or {}
   -- `password` is a field of the host, not of its variables.
   local login = owner.project and "ansible_password" or "password"
+  local of_record = (getmetatable(owner) or {}).__index
   for name, reason in pairs(refused) do
     if name == login or reason.field then
       setmetatable(owner, { __index = function(_, field)
         refused_variables.check_login(owner, field, nil, load)
-        return field == "password" and refused_variables.check(owner, login, load) or nil
+        if field == "password" then return refused_variables.check(owner, login, load) or nil end
+        return of_record and of_record(owner, field)
       end })
     end
   end

@@ -23,7 +23,7 @@ local function variables_of(fn)
   local variables = {}
   for i = 1, native.get_info(fn, "u").nups do
     local name, value = native.get_upvalue(fn, i)
-    if type(value) ~= "function" and (type(value) ~= "table" or not getmetatable(value)) then
+    if type(value) ~= "function" and (type(value) ~= "table" or native.internal("shapes").is_data(value)) then
       variables[name] = value
     end
   end

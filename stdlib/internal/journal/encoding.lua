@@ -2,6 +2,8 @@
 -- columns of rows. docs/internals/formats.md has the format.
 local native = ...
 
+local shapes = native.internal("shapes")
+
 local next, type, get_metatable = native.raw_next, native.raw_type, native.get_metatable
 
 local encoding = {}
@@ -64,6 +66,9 @@ local function encode_table(self, value, depth)
     put(self, metatable == LIST and "[" or "!")
   elseif not metatable and native.is_returned_list(value) then
     put(self, "<")
+  elseif metatable and rawget(metatable, "__shape") and native.has_strict_fields() then
+    put(self, "(")
+    encode(self, { __shape = metatable.__shape }, depth)
   elseif not metatable or only_checks_names(metatable) then
     put(self, "{")
   elseif native.internal("fan_out").is_results(value) and not rawget(value, "failed") then
@@ -178,6 +183,7 @@ function encoding.decode(text, position, object_at)
       value[key] = decode()
     end
     position = position + 1
+    if metatable and rawget(metatable, "__shape") then metatable = shapes.metatable(metatable.__shape) end
     if metatable then native.set_metatable(value, metatable) end
     return value
   end

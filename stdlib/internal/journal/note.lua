@@ -54,6 +54,11 @@ function Entry:record(fields, is_end) native.record(self.note.kind, self:with(fi
 ---@return any  the value as it was recorded
 function Entry:record_value(value, is_end) return native.record_value(self.note.kind, self:with(), value, is_end) end
 
+--- The same for a value of the script, whose records and rows keep their shapes.
+---@param value any
+---@return any
+function Entry:record_with_shapes(value) return native.internal("shapes").record(self.note.kind, self:with(), value) end
+
 --- The same for an error with its long texts.
 ---@param failure any
 ---@param is_end boolean?

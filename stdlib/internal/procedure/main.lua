@@ -187,7 +187,8 @@ local function after(definition, p, ok, value)
 end
 
 local function settle(definition, p, rolls_back)
-  run.mode = "settle"
+  -- The second is for host/runtime/declare/result_fields.cpp.
+  run.mode, native.replays_to_revert = "settle", true
   replay.begin(rolls_back)
   local ok, failure = raw_pcall(run_script, definition, p)
   if run.aborted then raw_error(run.aborted.failure, 0) end

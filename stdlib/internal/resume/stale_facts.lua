@@ -10,6 +10,7 @@ local planned = native.internal("engine/plans/planned")
 local run = native.internal("process/run")
 local probe = native.internal("engine/probe")
 local renewed_facts = native.internal("process/renewed_facts")
+local shapes = native.internal("shapes")
 local step_kind = native.internal("step_kind")
 local text = native.internal("front/text")
 local variables = native.internal("engine/replay/variables")
@@ -34,8 +35,9 @@ local stale_facts = {
 local function recorded_fact(path, fn)
   local first, followed = notes.script_fact(path):read(), notes.followed_fact(path):read()
   local current, kept = followed or first, notes.kept_fact(path):read()
-  return { path = path, fn = fn, frame = frames.current(), value = current.value, value_read = current.record,
-    last_read = math.max(current.record, kept and kept.record or 0), is_followed = followed ~= nil }
+  return { path = path, fn = fn, frame = frames.current(), value = shapes.restore(current.value, current.shapes),
+    value_read = current.record, last_read = math.max(current.record, kept and kept.record or 0),
+    is_followed = followed ~= nil }
 end
 
 --- The steps that have run again after they had finished, by path.
@@ -98,7 +100,7 @@ local function compare(fact)
   local new
   local ok, failure = probe.look(fact.path, frames.inside, fact.frame, frames.scoped, { uses = fact.frame.uses },
     function()
-      new = { value = native.plain_data((frames.reading(fact.fn))) }
+      new = { value = shapes.copy((frames.reading(fact.fn))) }
       return true
     end)
   if not ok then return old .. "\n  now:      cannot be read: " .. failure, nil end
@@ -163,7 +165,7 @@ local function renew(fact, cause, read)
   local entry = (use or fact.is_followed) and notes.followed_fact(fact.path) or notes.script_fact(fact.path)
   native.log("info", ('the fact "%s" has a new value, because %s'):format(fact.path, cause))
   notes.renewed_fact(fact.path):set()
-  if new then return true, entry:record_value(new.value) end
+  if new then return true, entry:record_with_shapes(new.value) end
   local of_variables = notes.variables(variables_path(fact))
   if of_variables:read() then of_variables:set() end
   return true, read(entry)

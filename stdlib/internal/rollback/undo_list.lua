@@ -9,6 +9,7 @@ local no_return = native.internal("engine/no_return")
 local replay = native.internal("process/replay")
 local skips = native.internal("operator/questions/skips")
 local step_kind = native.internal("step_kind")
+local step_result = native.internal("engine/step_result")
 local subjects = native.internal("journal/subjects")
 local text = native.internal("front/text")
 local tracked = native.internal("engine/replay/tracked")
@@ -154,7 +155,8 @@ local function all_undos()
     local record = step.by_hand or native.step_state(path)  -- a manual task has no step record (manual.lua)
     if record and record.changed and not of_handlers[path] then
       list[#list + 1] = { path = step_kind.undo_of(path), options = step.options.for_undo or step.options, s = step.s,
-        enclosure = step.enclosure, frame = step.frame, value = record.value, order = undo_order.of(path, record) }
+        enclosure = step.enclosure, frame = step.frame, value = step_result.value_in(path, record),
+        order = undo_order.of(path, record) }
     end
   end
   table.sort(list, function(one, other) return one.order > other.order end)

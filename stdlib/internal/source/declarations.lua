@@ -11,6 +11,7 @@ local native = ...
 ---@field global { name: string, fields: string[] }? a global of Lua: string, os, require
 ---@field parameters check.Procedure? the parameters that its `run` gets
 ---@field is_ipairs boolean? the result of ipairs() for a list of `type`
+---@field elements table<integer, source.Meaning?>? the variables of a `for` that iterates over it
 ---@field is_guess boolean? guessed from the name alone: ctx
 ---@field via check.Origin? the meaning is valid only if this variable is never assigned again
 

@@ -23,7 +23,7 @@ found '"options.timeout" of local.read: expected duration ("30s", or seconds as 
   "$machine"'machine.read({ "ls" }, { timeout = "90" })'
 found '"options.password" of ssh.connect: expected secret (ops.secret.env, .file, .command or .input), got string ***' \
   'require("ssh").connect { host = "h", password = "hunter2hunter2" }'
-found '"options.env.PATH" of local.read: expected string|secret, got boolean true' \
+found '"options.env.PATH" of local.read: expected string|integer|secret, got boolean true' \
   "$machine"'machine.read({ "ls" }, { env = { PATH = true } })'
 found '"options.on_error" of ops.each: expected "stop" or "collect", got string "ignore"' \
   'require("ops").each({}, { on_error = "ignore" }, print)'
@@ -31,7 +31,7 @@ found 'unknown field "check" of RunOptions; to allow a failure, list the expecte
   "$machine"'machine.read({ "ls" }, { check = false })'
 found 'a Database has no method "exec"; did you mean "execute"?' 'require("mysql").connect("db1"):exec "DO 1"'
 found 'local.read_file needs an argument 1, "path" (the file)' "$machine"'machine.read_file()'
-found '' "$machine"'machine.read({ "ls" }, { timeout = 5, env = { A = "1" }, accept = { 0, 1 } })
+found '' "$machine"'machine.read({ "ls" }, { timeout = 5, env = { A = "1", B = 2 }, accept = { 0, 1 } })
 machine.read({ "ls" }, { timeout = "1m", accept = "any" }) machine.write_file("x", "", nil)'
 found 'a CommandResult has no field "exitcode"; did you mean "exit_code"?' \
   "$machine"'if machine.read({ "ls" }).exitcode ~= 0 then print("failed") end'
@@ -39,6 +39,17 @@ found 'perhaps a mistake: lists begin at [1], and [0] is nil' \
   'local hosts = { "web1", "web2" } print(hosts[0])'
 found 'a ContainerSummary is plain data and has no method "read"; a Container has one, from Engine:container' \
   'for _, c in ipairs(require("docker").connect():containers()) do c:read { "ls" } end'
+
+# Rows of SQL.
+db='local db = require("mysql").connect "db1" '
+digits='perhaps a mistake: the column "n" is compared with the string "0", which no number equals. Remove the quotes, or if the column has text, use tostring'
+found "$digits" "$db"'print(db:one("SELECT SUM(x) AS n FROM t").n == "0")'
+found "$digits" "$db"'local rows = db:query "SELECT n FROM t" print(rows[1] and "0" ~= rows[1]["n"])'
+found "$digits" "$db"'for _, row in ipairs(db:query "SELECT n FROM t") do print(row.n == "0" or row.n == "x") end'
+found "$digits" "$db"'for row in db:rows "SELECT n FROM t" do local n = row.n print(n == "0") end'
+found '' "$db"'local row = db:one "SELECT n FROM t"
+print(row.n == 0, tostring(row.n) == "0", row.n == "0.5", "" .. row.n == "0", row.n == "0" .. "x", #row.n == "0")
+print(db:one([[SHOW STATUS LIKE "Uptime"]]).Value == "0", db:variables().port == "3306")'
 
 # Of a procedure: its context, its parameters, what it may do.
 procedure() {
@@ -150,32 +161,22 @@ says <<'END'
 HH:MM:SS warning: unsure.lua:2:32: "local" has no function "raed"; did you mean "read"?
 END
 
-# A field that only the run sees. Other names are nil, because a script may test values of several types.
+# A field that only the run sees.
 cat >only_run.lua <<'LUA'
 local machine = require "local"
-local function code_of(result) return result.exit_code, result.signal, result.columns end
 local function misspelt(result) return result.exitcode end
-print(code_of(machine.read { "true" }))
-require("ops").with({ close = function() print(misspelt(machine.read { "true" })) end }, function() end)
 print(misspelt(machine.read { "true" }))
 LUA
 run run only_run.lua
 exits 1 "a field that no check can see"
-prints $'0\tnil\tnil\nnil'
-holds "a clean-up reaches its end" grep -qF \
-  'warning: only_run.lua:3: a CommandResult has no field "exitcode"; did you mean "exit_code"? It reads as nil.' "$TMPDIR/stderr"
-holds "other code fails" grep -qF \
-  'only_run.lua:3: a CommandResult has no field "exitcode"; did you mean "exit_code"? [usage.unknown_name]' "$TMPDIR/stderr"
-run eval 'require("local").read({ "false" }, { accept = "any" }).rc'
-exits 1 "the same in eval"
-holds "with the name of other tools" grep -qF \
-  'has no field "rc"; did you mean "exit_code"?' "$TMPDIR/stderr"
-run eval 'require("local").stat(".").mtime'
-exits 1 "a former field of a result"
-holds "has its present name" grep -qF 'has no field "mtime"; did you mean "modified"?' "$TMPDIR/stderr"
+holds "a similar name is suggested" grep -qF \
+  'only_run.lua:2: a CommandResult has no field "exitcode"; did you mean "exit_code"? [usage.unknown_name]' "$TMPDIR/stderr"
+run eval '(function(result) return result.signal or result.rc end)(require("local").read { "true" })'
+exits 1 "a name that is not similar"
+holds "the fields are listed" grep -qF 'a CommandResult has no field "rc"; it has stdout, stdout_tail, ' "$TMPDIR/stderr"
 run eval 'select(2, pcall(require("local").read, { "sh", "-c", "sleep 2 & exit 1" })).detail.left_behind'
 exits 1 "a former field of an error's detail"
-holds "has its present name too" grep -qF 'has no field "left_behind"; did you mean "output_open"?' "$TMPDIR/stderr"
+holds "has its present name" grep -qF 'has no field "left_behind"; did you mean "output_open"?' "$TMPDIR/stderr"
 
 # The order of calls.
 define='return require("ops.procedure").define { summary = "x", uses = { ["local"] = "change" },'

@@ -18,6 +18,20 @@ The nearest stub is at inner_test.lua:2:
     'site:at("mysql db1"):on("replica_status",')
 end)
 
+t.test("the records of a stub raise for unknown names, also in a fact; its rows do not", function(site)
+  site:at("host web1"):on("read", { "date" }, { stdout = "now" })
+  site:at("http"):on("get", { status = 200 })
+  site:at("mysql db1"):on("query", { { id = 1 } })
+  local result = site:run(write [[local errors = {}
+    local response = require("http").get "http://web1/"
+    for i, record in ipairs { host:read { "date" }, response, ctx:fact("response", function() return response end) } do
+      errors[i] = select(2, pcall(function() return record.mood end)).message:match "^[^;]*"
+    end
+    return { errors, require("mysql").connect({ host = "db1" }):one("SELECT id, phone FROM t").phone == nil }]])
+  t.equal(result.value, { { 'a CommandResult has no field "mood"', 'a Response has no field "mood"',
+    'a Response has no field "mood"' }, true })
+end)
+
 t.test("mistakes in a test are named", function()
   local GET = 'print(require("http").get("http://web1/").body)'
   for answer, message in pairs {

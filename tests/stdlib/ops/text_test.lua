@@ -123,7 +123,7 @@ test("columns by fields: df's Mounted on is one column", function()
   local rows = text.columns("Filesystem  Size Use% Mounted on\n/dev/vda1   252G  50% /mnt/old disk\n",
     { by = "fields" })
   t.equal(rows, { { filesystem = "/dev/vda1", size = "252G", use = "50%", mounted_on = "/mnt/old disk" } })
-  t.raises("usage.unknown_name", 'a row of df has no field "mounted"; did you mean "mounted_on"?',
+  t.raises("usage.unknown_name", 'the row has no column "mounted"; it has filesystem, size, use, mounted_on',
     function() return rows[1].mounted end)
 end)
 

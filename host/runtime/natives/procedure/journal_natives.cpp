@@ -126,7 +126,7 @@ int record(lua_State* state) {
   });
 }
 
-// record_value(kind, fields, value, is_end, may_sync_later) -> the value as it was recorded
+// record_value(kind, fields, value, is_end, may_sync_later, shapes) -> the value as it was recorded
 int record_value(lua_State* state) {
   return native_body(state, [state] {
     Value value;
@@ -143,6 +143,9 @@ int record_value(lua_State* state) {
     refuse_secrets(value);
     auto fields = read_fields(state, 2);
     fields.emplace_back("value", run_of(state).keep(value));
+    // With a masked name, a NULL column would raise an error.
+    if (const auto shapes = value_from_lua(state, 6); !shapes.is_null() && !journal::blanked_place(shapes))
+      fields.emplace_back("shapes", run_of(state).keep(shapes));
     return park_on_record(state, luaL_checkstring(state, 1), std::move(fields), room_for(lua_toboolean(state, 4) != 0),
                           journal::from_journal_form(journal::to_journal_form(value)), lua_toboolean(state, 5) != 0);
   });

@@ -145,7 +145,7 @@ end
 local function look(db, side)
   side.container_runs, side.server_runs = true, false
   local row, failure = ops.try(function()
-    local row = db:one("SELECT @@global.read_only AS read_only")
+    local row = { read_only = db:one("SELECT @@global.read_only AS read_only").read_only }
     local status = db:replica_status()
     row.replication = replication_state.of(status)
     if status then row.replication.filters = status.filters end

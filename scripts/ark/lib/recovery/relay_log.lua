@@ -39,7 +39,8 @@ end
 ---@param status table
 ---@return boolean
 function relay_log.is_deleted_by_start(status)
-  return (status.Using_Gtid or "No") ~= "No" and status.Slave_IO_Running == "No" and status.Slave_SQL_Running == "No"
+  return (rawget(status, "Using_Gtid") or "No") ~= "No" and status.Slave_IO_Running == "No"
+    and status.Slave_SQL_Running == "No"
 end
 
 ---@param server ark.PairServer
@@ -63,7 +64,7 @@ function relay_log.check(server)
     status.Read_Master_Log_Pos, status.Relay_Master_Log_File, status.Exec_Master_Log_Pos)
   if status.Slave_SQL_Running ~= "Yes" then return false, seen, status end
   -- The last transaction may be incomplete, and is then never applied.
-  if (status.Slave_SQL_Running_State or ""):find("read all relay log", 1, true) then
+  if (rawget(status, "Slave_SQL_Running_State") or ""):find("read all relay log", 1, true) then
     return workers_are_idle(server, status)
   end
   return false, seen

@@ -55,7 +55,9 @@ function spare.is_idle(group, target)
   if channel then return false, ("%s is a replica of %s"):format(target.name, channel.primary_host) end
   local reader = is_up and target.db:query("SELECT host FROM information_schema.processlist WHERE command LIKE "
     .. "'Binlog Dump%'")[1]
-  if reader then return false, ("%s reads the binary log of %s"):format(reader.host or reader.HOST, target.name) end
+  if reader then
+    return false, ("%s reads the binary log of %s"):format(rawget(reader, "host") or reader.HOST, target.name)
+  end
   return true, "it has neither a source nor replicas"
 end
 

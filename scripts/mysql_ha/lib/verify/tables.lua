@@ -107,7 +107,7 @@ function tables.key(server, of)
     local name, column = row.Key_name, by_name[row.Column_name or ""]
     if keys[name] == nil then keys[name], order[#order + 1] = {}, name end
     local is_usable = column and row.Non_unique == 0 and row.Null ~= "YES" and not row.Sub_part
-      and row.Index_type == "BTREE" and row.Visible ~= "NO" and row.Ignored ~= "YES"
+      and row.Index_type == "BTREE" and rawget(row, "Visible") ~= "NO" and rawget(row, "Ignored") ~= "YES"
     if not is_usable then keys[name] = false elseif keys[name] then table.insert(keys[name], column) end
   end
   local index = list.filter(order, function(name) return keys[name] ~= false end)[1]

@@ -2,6 +2,7 @@
 -- and the script must never work with an invented value.
 local native = ...
 
+local shapes = native.internal("shapes")
 local stored_error = native.internal("journal/stored_error")
 
 local call_results = {}
@@ -44,11 +45,13 @@ local function always() return true end
 
 --- The result as the journal has it; nil: it has none.
 ---@param call procedure.Call
+---@param called prelude.Called
 ---@return { value: any }?
-local function recorded_result(call)
+local function recorded_result(call, called)
   if call.ending.is_skipped then return nil end
-  if call.is_helper then return call.ending.value end
-  return { value = call.changes[#call.changes].result }
+  if call.is_helper then return shapes.restore(call.ending.value, call.ending.shapes) end
+  local value = call.changes[#call.changes].result
+  return { value = called.as_result and native.has_strict_fields() and called.as_result(value) or value }
 end
 
 --- What a call returns that has succeeded, or that the operator has skipped.
@@ -58,7 +61,7 @@ end
 ---@return any ...
 function call_results.of(call, called, on_missing)
   if called.result == "nothing" then return end
-  local result = recorded_result(call)
+  local result = recorded_result(call, called)
   local value = native.guard_cut_stdout(result and result.value)
   local lacks_output = not call.is_helper and call.changes[1].lacks_output
   local is_record = called.result == "object" and type(value) == "table"

@@ -127,7 +127,7 @@ local function record_end_of_helper(fields, ok, value, second)
   end
   if ok and native.internal("edit").has_private_diff[value or false] then value = { changed = true, diff = "***" } end
   if ok and second == nil and not is_sensitive and raw_pcall(native.plain_data, { value = value }) then
-    native.record_value("return", fields, { value = value }, true)
+    native.internal("shapes").record("return", fields, { value = value }, true)
   else
     native.record("return", fields, true)
   end

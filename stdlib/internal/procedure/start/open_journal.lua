@@ -34,7 +34,8 @@ return function(definition, p, request, fleet_options)
       source = definition.source, fleet = fleet_options, script = request.script, on_failure = definition.on_failure,
       unsafe_lua = native.unsafe_lua or nil,
       -- These tell the rules of the run: host/runtime/journal/records.hpp.
-      api = 2, guards_way_back = true, knows_inputs = true, records_inputs = true, has_api_2_libraries = true }
+      api = 2, guards_way_back = true, knows_inputs = true, records_inputs = true, has_api_2_libraries = true,
+      strict_fields = true }
     held.start, fields.replaceable = fields, definition.replaceable or nil
   end
   if request.mode == "run" and native.chosen_inventory() or request.corrects_hosts then

@@ -60,6 +60,15 @@ local function add_note(state, info, options)
   end
 end
 
+--- Makes the records of a reply refuse other fields, like those of a server.
+---@param value any
+---@param declared table
+---@return any
+local function as_declared(value, declared)
+  if declared.kind ~= "stream" or type(value) ~= "function" then return native.as_declared(value, declared) end
+  return function() return native.as_declared(value(), declared.element) end
+end
+
 --- The table for host/runtime/natives/test/mock_natives.cpp.
 ---@param info table
 ---@param self any
@@ -99,7 +108,7 @@ local function prepare(info, self, arguments, call)
       native.mock_handle(info.module, info.owner, reply.self.name, self)
       for name, value in pairs(reply.self) do describe.handles[self][name] = value end
     end
-    state.result = native.guard_cut_stdout(codec.decode(reply.result, other))
+    state.result = native.guard_cut_stdout(as_declared(codec.decode(reply.result, other), info.result))
   end
   return state
 end

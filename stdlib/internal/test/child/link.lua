@@ -54,11 +54,15 @@ end
 ---@param other function
 ---@return table
 local function partial(form, other)
-  return setmetatable(codec.decode(form["$partial"], other), { is_partial = true, __index = function(_, name)
-    if not form.missing[name] then return nil end
+  local shapes = native.internal("shapes")
+  -- A recording does not name the type.
+  local shape = form.record and shapes.new(form.record, form.fields)
+  local metatable = { is_partial = true, __shape = shape, __index = function(record, name)
+    if not form.missing[name] then return shape and shapes.metatable(shape).__index(record, name) end
     link.ask("fail", { text = ("%s reads the field `%s`, which is not in %s"):format(script_line(), name,
       form.of) })
-  end })
+  end }
+  return setmetatable(codec.decode(form["$partial"], other), metatable)
 end
 
 --- Makes the journal's copy of a value as strict about omitted fields as the value is.

@@ -83,7 +83,9 @@ end
 ---@param about table
 ---@return table[]
 local function as_rows(rows, about)
-  local of_row = { __index = { columns = about.columns, column_info = about.column_info } }
+  local fields = { columns = about.columns, column_info = about.column_info }
+  -- A stub leaves out a NULL, so only a recording has all columns.
+  local of_row = about.column_info and native.internal("shapes").of_rows(fields) or { __index = fields }
   for _, row in ipairs(rows) do native.set_metatable(row, of_row) end
   native.set_metatable(rows, { is_list = true, __index = about })
   return rows

@@ -67,7 +67,8 @@ local function record_form(value, declared, origin, path)
     end
   end
   if defaults == COMMAND and not form.signal then form.exit_code = form.exit_code or 0 end
-  return next(missing) and { ["$partial"] = form, missing = missing, of = origin } or form
+  if not next(missing) then return form end
+  return { ["$partial"] = form, missing = missing, of = origin, record = declared.name, fields = names }
 end
 
 ---@param items any[]

@@ -191,7 +191,7 @@ test("values for a generated column, which MySQL refuses, stop the dump and the 
     mysql.dump(db, path)
   end
   mysql.restore(db, path)
-  t.equal(db:one("SELECT SUM(twice) AS sum FROM t").sum, "6")
+  t.equal(db:one("SELECT SUM(twice) AS sum FROM t").sum, 6)
 end)
 
 -- The mysqldump of MySQL 5.7 takes MySQL 8's DEFAULT_GENERATED for a generated column.

@@ -24,6 +24,28 @@ test("types are exact", function()
     "text" })
 end)
 
+test("a DECIMAL of scale 0 is an integer, and text beyond 64 bits", function()
+  local db = connect()
+  for digits, wanted in pairs { ["0"] = 0, ["-7"] = -7, ["9007199254740993"] = 9007199254740993,
+    ["18446744073709551615"] = 18446744073709551615, ["-9223372036854775808"] = -9223372036854775808,
+    ["18446744073709551616"] = "18446744073709551616", ["-9223372036854775809"] = "-9223372036854775809" } do
+    t.equal(db:one("SELECT CAST(? AS DECIMAL(65, 0)) AS n", { digits }).n, wanted)
+  end
+  t.equal(db:one "SELECT SUM(x) AS sum, AVG(x) AS mean, SUM(x + 0.0) AS scaled FROM (SELECT 1 AS x UNION SELECT 3) t",
+    { sum = 4, mean = "2.0000", scaled = "4.0" })
+end)
+
+test("a row raises for a name that is no column", function()
+  local db, sql = connect(), "SELECT 1 AS id, NULL AS Phone"
+  local in_session = db:session(function(session) return session:execute(sql).results[1][1] end)
+  for _, row in ipairs { db:one(sql), db:query(sql)[1], db:rows(sql)(), in_session } do
+    t.equal({ row.Phone, rawget(row, "fax"), row.columns }, { nil, nil, { "id", "Phone" } })
+    t.raises("usage.unknown_name", 'the row has no column "phone"; did you mean "Phone"?',
+      function() return row.phone end)
+    t.raises("usage.unknown_name", 'the row has no column "fax"; it has id, Phone', function() return row.fax end)
+  end
+end)
+
 test("columns of every kind come back as they went in", function()
   local db = connect()
   with_table(db, [[a BIT(10), b YEAR, c ENUM('x','y'), d SET('p','q'), e BLOB, f DATETIME, g FLOAT,

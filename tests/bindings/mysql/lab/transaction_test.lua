@@ -65,7 +65,7 @@ test("after a deadlock nothing more happens in the transaction, and it is not co
     end)
     t.equal(#results.failed, 1)
     t.equal({ results.failed[1].error.code, results.failed[1].error.message }, { "mysql.session_ended", text })
-    t.equal({ count(name), db:one("SELECT SUM(v) AS v FROM " .. name).v }, { 2, "2" })
+    t.equal({ count(name), db:one("SELECT SUM(v) AS v FROM " .. name).v }, { 2, 2 })
   end)
 end)
 

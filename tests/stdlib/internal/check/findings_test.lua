@@ -163,11 +163,8 @@ require "support.with_natives"(function(native, case)
   case("a field that a result has not", function()
     finds(M .. "local r = m.read({'ls'})\nif r.exitcode ~= 0 then end",
       'x.lua:3:6: a JobResult has no field "exitcode"; did you mean "exit_code"?\n')
-    finds(M .. "print(m.read({'ls'}).rc, m.read({'ls'}).output)",
-      'x.lua:2:22: a JobResult has no field "rc"; did you mean "exit_code"?\n'
-      .. 'x.lua:2:41: a JobResult has no field "output"; did you mean "stdout"?\n')
     finds(M .. "local r = m.read({'ls'})\nif r.columns then end",
-      'x.lua:3:6: perhaps a mistake: a JobResult has no field "columns"; it has exit_code, stdout, signal\n')
+      'x.lua:3:6: a JobResult has no field "columns"; it has exit_code, stdout, signal\n')
     accepts(M .. "local r = m.read({'ls'})\nr.stdot = 1\nprint(r.stdot)")
     accepts(M .. "local r = m.read({'ls'})\nr['stdot'] = 1\nprint(r.stdot)")
     accepts(M .. "local r = m.read({'ls'})\nr = {}\nprint(r.stdot)")
@@ -183,7 +180,6 @@ require "support.with_natives"(function(native, case)
     ends_run(M .. "local t = {}\nt.raises(function() m.raed({'ls'}) end)", false)
     ends_run("pcall(function() return nope end)", false)
     ends_run("pcall(function() return nope end)\nprint(nope)", true)
-    ends_run(M .. "local r = m.read({'ls'})\nif r.columns then end", false)
   end)
 
   case("globals nobody declared, once each", function()
