@@ -19,11 +19,11 @@ constexpr std::array<std::string_view, 3> kFirstShell{kShell, "-c", R"(eval "$OP
 /// Linux limits each argument and variable to 128 KiB.
 constexpr std::size_t kLongestPart = 100'000;
 
-/// dash drops variables with names such as `discovery.type`, so the first shell quotes them for `env`. The shells of
-/// systems without `sed -z` keep such variables.
+/// dash and BusyBox drop variables with names such as `discovery.type`, so the first shell quotes them for `env`. The
+/// line of OPSHOST_0 becomes a space, which shows that `tr` and `sed` have worked.
 constexpr std::string_view kSaveVariables =
-    R"sh({ export OPSHOST_ENV="$(LC_ALL=C sed -zn "/^[A-Za-z_][A-Za-z0-9_]*=/d; s/'/'\\\\''/g; s/.*/'&' /p" )sh"
-    R"sh(</proc/$$/environ)"; } 2>/dev/null; )sh";
+    R"sh({ export OPSHOST_ENV="$(export LC_ALL=C; tr '\n\0' '\1\n' </proc/$$/environ | sed -e 's/^OPSHOST_0=.*//;t' )sh"
+    R"sh(-e "/^[A-Za-z_][A-Za-z0-9_]*=/d; s/'/'\\\\''/g; s/.*/'&'/" | tr '\1\n' '\n ')"; } 2>/dev/null; )sh";
 
 std::string script_without_comments() {
   std::string script;

@@ -2,7 +2,7 @@
 # Runs "$@" in a container, and writes a mark to stdout and stderr before and after it. bindings/common/end_mark.cpp
 # sends this file without its comments, and sets:
 #   OPSHOST_MARK
-#   OPSHOST_ENV    the variables that the shell has dropped, quoted for `env`
+#   OPSHOST_ENV    the variables that the shell has dropped, quoted for `env`; empty if they are unknown
 #   OPSHOST_INPUT  the size of the program's input, if stdin then stays open as long as the connection; otherwise empty
 # The program inherits each exported variable, so no other name may be assigned before it starts.
 
@@ -16,7 +16,10 @@ esac
 [ "${OPSHOST_INPUT:-0}" = 0 ] || { head -c 1 && cat; } </dev/null >/dev/null 2>&1 || exit
 # BusyBox may prefer its own program of that name.
 [ "$(command -v "$1")" = "$OPSHOST_FILE" ] || { shift; set -- "$OPSHOST_FILE" "$@"; }
-[ -z "$OPSHOST_ENV" ] || case $1 in *=*) exit ;; *) eval "set -- env -- $OPSHOST_ENV \"\$@\"" ;; esac
+if [ -z "$BASH_VERSION" ] && [ "$OPSHOST_ENV" != ' ' ]; then
+  { [ -n "$OPSHOST_ENV" ] && [ "${1#*=}" = "$1" ] && command -v env >/dev/null; } || exit
+  eval "set -- env -- $OPSHOST_ENV \"\$@\""
+fi
 unset OPSHOST_ENV
 trap - EXIT
 
