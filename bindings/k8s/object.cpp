@@ -3,6 +3,7 @@
 #include <map>
 #include <utility>
 
+#include "bindings/k8s/log_end.hpp"
 #include "bindings/net/http/message.hpp"
 #include "host/runtime/base/text/json_parse.hpp"
 #include "host/runtime/base/text/json_text.hpp"
@@ -165,6 +166,36 @@ Awaitable<std::shared_ptr<Lines>> open_lines(Call& call, std::shared_ptr<Connect
   co_return std::make_shared<Lines>(connection, std::move(answer), end);
 }
 
+Awaitable<void> request_last_line(Call& call, Connection& connection, LogEnd& end) {
+  if (end.target().empty()) co_return;
+  Request request{.target = end.target(), .accept = "*/*"};
+  const auto answer = co_await connection.send(call, std::move(request));
+  const auto text = co_await connection.read_all(call, *answer);
+  end.expect(text);
+}
+
+Awaitable<std::optional<std::string>> next_log_line(Call& call, std::shared_ptr<Connection> connection,
+                                                    std::shared_ptr<Lines> lines, std::shared_ptr<LogEnd> end) {
+  auto line = co_await lines->next(call);
+  if (line) {
+    end->saw(*line);
+    co_return line;
+  }
+  bool is_node_lost = false;
+  try {
+    if (end->is_followed()) co_await request_last_line(call, *connection, *end);
+  } catch (const Error& error) {
+    if (call.stop().stopped()) throw;
+    // Any other refusal means that the container has no log any more.
+    is_node_lost = error.is_retryable() || error.code() == "k8s.server";
+  }
+  if (!is_node_lost && end->is_reached()) co_return std::nullopt;
+  throw Error("k8s.connection_lost",
+              "the log ended before its last line: the server has lost its connection to the node")
+      .on(connection->cluster())
+      .retryable();
+}
+
 Awaitable<std::optional<json::Document>> next_document(Call& call, std::shared_ptr<Lines> lines, std::string cluster) {
   auto line = co_await lines->next(call);
   while (line && line->empty()) line = co_await lines->next(call);
@@ -194,8 +225,12 @@ Awaitable<Stream<json::Document>> follow(Call& call, std::shared_ptr<Object> obj
 
 Awaitable<Stream<std::string>> lines(Call& call, std::shared_ptr<Object> object, std::string path,
                                      ReadOptions options) {
-  const auto text = co_await open_lines(call, object->connection(), std::move(path), options.accept, Lines::End::open);
-  co_return Stream<std::string>([text](Call& step) { return text->next(step); }, !options.timeout);
+  const auto connection = object->connection();
+  const auto end = std::make_shared<LogEnd>(path);
+  if (!end->is_followed()) co_await request_last_line(call, *connection, *end);
+  const auto text = co_await open_lines(call, connection, std::move(path), options.accept, Lines::End::open);
+  co_return Stream<std::string>([=](Call& step) { return next_log_line(step, connection, text, end); },
+                                !options.timeout);
 }
 
 Awaitable<Document> preview(Call& call, std::shared_ptr<Object> object, std::string verb, Body body,

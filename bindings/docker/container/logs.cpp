@@ -7,6 +7,7 @@
 #include "bindings/docker/exec/multiplex.hpp"
 #include "bindings/docker/parsed.hpp"
 #include "bindings/docker/past_time.hpp"
+#include "host/runtime/fiber/event.hpp"
 #include "host/runtime/json/record.hpp"
 
 namespace opshost::docker {
@@ -17,21 +18,56 @@ struct TerminalConfig {
   bool tty = false;
 };
 OPSHOST_RECORD(TerminalConfig, "Config of an inspected container", (tty, ""))
+struct LoggedState {
+  bool running = false;
+  bool restarting = false;
+  std::string started_at{};
+};
+OPSHOST_RECORD(LoggedState, "State of an inspected container", (running, ""), (restarting, ""), (started_at, ""))
 struct WithTerminal {
   TerminalConfig config{};
+  LoggedState state{};
 };
-OPSHOST_RECORD(WithTerminal, "An inspected container", (config, ""))
+OPSHOST_RECORD(WithTerminal, "An inspected container", (config, ""), (state, ""))
 
 constexpr int kUntilSince = 1035;
 
+/// A run of a container whose log is followed to its end.
+struct FollowedRun {
+  std::string path;
+  std::string started_at;
+};
+
+/// An engine that shuts down ends a followed log in the same way as the container's exit does.
+Awaitable<void> check_exited(Call& call, Connection& engine, const FollowedRun& run) {
+  // The state may change a moment after the end of the log.
+  for (int looks = 0; looks < 20; ++looks) {
+    std::string text;
+    try {
+      text = co_await engine.get(call, run.path + "/json");
+    } catch (const Error& error) {
+      if (error.code() == "docker.not_found") co_return;
+      throw;
+    }
+    const auto state = parsed(engine.name(), [&] { return json::read<WithTerminal>(text).state; });
+    if (!state.running || state.restarting || state.started_at != run.started_at) co_return;
+    co_await pause_for(call, std::chrono::milliseconds(100));
+  }
+  throw Error("docker.connection_lost", "the engine ended the log, but the container still runs")
+      .on(engine.name())
+      .retryable();
+}
+
 class LogReader {
  public:
-  LogReader(std::shared_ptr<Connection> engine, Answer answer, bool terminal, bool timestamps)
+  LogReader(std::shared_ptr<Connection> engine, Answer answer, bool terminal, bool timestamps,
+            std::optional<FollowedRun> followed)
       : engine_(std::move(engine)),
         answer_(std::move(answer)),
         demultiplexer_(terminal),
         lines_{LogLines(timestamps, terminal), LogLines(timestamps, terminal)},
-        terminal_(terminal) {}
+        terminal_(terminal),
+        followed_(std::move(followed)) {}
 
   Awaitable<std::optional<LogLine>> next(Call& call) {
     while (ready_.empty() && !ended_) {
@@ -41,7 +77,10 @@ class LogReader {
       feed(piece);
     }
     if (ready_.empty() && complaint_) throw Error(*complaint_);
-    if (ready_.empty() && demultiplexer_.at_boundary()) co_return std::nullopt;
+    if (ready_.empty() && demultiplexer_.at_boundary()) {
+      if (followed_) co_await check_exited(call, *engine_, *followed_);
+      co_return std::nullopt;
+    }
     if (ready_.empty()) {
       throw Error("docker.connection_lost", "the connection was lost in the middle of a line")
           .on(engine_->name())
@@ -91,6 +130,7 @@ class LogReader {
   std::array<LogLines, 2> lines_;
   std::deque<LogLine> ready_;  ///< lines of one piece, in order
   bool terminal_;
+  std::optional<FollowedRun> followed_;
   bool ended_ = false;
   std::optional<Error> complaint_;
 };
@@ -104,7 +144,9 @@ Awaitable<Stream<LogLine>> Container::logs(Call& call, LogOptions options) {
   if (options.before) co_await engine_->needs_version(call, kUntilSince, "before");
   const auto inspected = co_await inspect_text(call);
   const auto engine = engine_;
-  const bool terminal = parsed(engine->name(), [&] { return json::read<WithTerminal>(inspected).config.tty; });
+  const auto seen = parsed(engine->name(), [&] { return json::read<WithTerminal>(inspected); });
+  std::optional<FollowedRun> followed;
+  if (options.follow && !options.before) followed = {.path = path(), .started_at = seen.state.started_at};
   net::HttpRequest request{.target = path() + "/logs", .lasts = true};
   const auto flag = [](bool yes) { return yes ? "1" : "0"; };
   request.target += std::string("?stdout=") + flag(options.with_stdout) + "&stderr=" + flag(options.with_stderr) +
@@ -113,7 +155,8 @@ Awaitable<Stream<LogLine>> Container::logs(Call& call, LogOptions options) {
   if (options.before) request.target += "&until=" + time_parameter(past_time("before", *options.before));
   if (options.tail) request.target += "&tail=" + std::to_string(*options.tail);
   auto answer = co_await engine->send(call, std::move(request));
-  auto reader = std::make_shared<LogReader>(engine, std::move(answer), terminal, options.timestamps);
+  auto reader =
+      std::make_shared<LogReader>(engine, std::move(answer), seen.config.tty, options.timestamps, std::move(followed));
   co_return Stream<LogLine>([reader](Call& step) { return reader->next(step); }, options.follow && !options.timeout);
 }
 

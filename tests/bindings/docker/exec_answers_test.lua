@@ -35,12 +35,12 @@ end)
 test("so is the start of what would end it", function()
   with_engine({
     ["POST " .. PATH .. "/exec"] = { CREATED, { status = 201, json = { Id = "e2" } } },
-    ["POST /v1.41/exec/e1/start"] = { stream = { { 1, "begun\n" } }, hold = 30 },
+    ["POST /v1.41/exec/e1/start"] = { stream = {}, hold = 30 },
     ["POST /v1.41/exec/e2/start"] = { status = 200 },
   }, function(engine)
     local failure = t.raises("docker.timeout", "make all in container web had not ended after 2s; it could not be "
       .. "killed and may still run (POST /exec/e2/start was answered with status 200 but no connection to the "
-      .. "program: this is not an engine, or a proxy in front of it interferes); nothing on stderr; stdout: begun",
+      .. "program: this is not an engine, or a proxy in front of it interferes); it wrote nothing",
         function() engine:container("web"):run({ "make", "all" }, { timeout = "2s" }) end)
     t.equal({ failure.detail.exec_id, failure.detail.ended, failure.maybe_applied }, { "e1", false, true })
   end)
@@ -81,12 +81,21 @@ test("what the engine says of itself in the middle of an output is its error, no
   end)
 end)
 
+test("a followed log that ends while its container runs is an error", function()
+  with_engine({ ["GET " .. PATH .. "/logs"] = { text = "" } }, function(engine)
+    t.raises("docker.connection_lost", "the engine ended the log, but the container still runs",
+      engine:container("web"):logs { follow = true })
+  end)
+end)
+
 test("a missing program, in the words of Docker up to 17.11", function()
   local words = 'oci runtime error: exec failed: exec: "mkae": executable file not found in $PATH'
   local wrapped = "rpc error: code = 2 desc = " .. words
   with_engine({
     ["POST " .. PATH .. "/exec"] = CREATED,
-    ["POST /v1.41/exec/e1/start"] = { { stream = { { 1, words } } }, { stream = { { 1, wrapped } } },
+    -- Each refusal comes twice: for the shell that marks the output, and for the program.
+    ["POST /v1.41/exec/e1/start"] = { { stream = { { 1, words } } }, { stream = { { 1, words } } },
+      { stream = { { 1, wrapped } } }, { stream = { { 1, wrapped } } },
       { stream = { { 1, "rpc error: code = 2 desc = a program's own" } } } },
     ["GET /v1.41/exec/e1/json"] = { json = { ID = "e1", Running = false, ExitCode = 126 } },
   }, function(engine)

@@ -81,12 +81,36 @@ test("the previous log of a container that has just crashed again is that of thi
   fake.with_server({
     ["GET " .. pod] = { json = { kind = "Pod", metadata = { name = "a", uid = "1" }, spec = {},
       status = { containerStatuses = { { name = "a", state = { terminated = { exitCode = 1 } } } } } } },
-    ["GET " .. pod .. "/log"] = { { text = "unable to retrieve container logs for docker://17" },
+    -- Each log is preceded by a request for its last line.
+    ["GET " .. pod .. "/log"] = { { text = "" }, { text = "unable to retrieve container logs for docker://17" },
       { text = "2026-03-01T05:02:11Z crashed\n" } },
   }, function(server)
     local lines = k8s.connect({ server = server, verify = false }):pod("a"):logs { previous = true }
     t.equal({ lines().text, lines() }, { "crashed" })
   end)
+end)
+
+test("a log that ends before its last line is an error, or continues if it is followed", function()
+  local pod = "/api/v1/namespaces/default/pods/a"
+  local one, two = "2026-03-01T05:02:11.5Z one\n", "2026-03-01T05:02:11.51Z two\n"
+  local function read(texts, options)
+    local answers, found = {}, {}
+    for i, text in ipairs(texts) do answers[i] = { text = text } end
+    fake.with_server({ ["GET " .. pod .. "/log"] = answers, ["GET " .. pod] = { json = { kind = "Pod",
+      metadata = { name = "a", uid = "1" }, spec = {}, status = { phase = "Succeeded" } } } }, function(server)
+      for line in k8s.connect({ server = server, verify = false }):pod("a"):logs(options) do
+        found[#found + 1] = line.text
+      end
+    end)
+    return found
+  end
+  t.raises("k8s.connection_lost", "the log ended before its last line: the server has lost its connection to the node",
+    function() read { two, one } end)
+  t.equal(read { one, one .. two }, { "one", "two" })
+  t.equal(read({ one, two, one .. two, two }, { follow = true }), { "one", "two" })
+  -- The last line is only the last piece of a long one.
+  local long = ("x"):rep(16384) .. "two"
+  t.equal(read { two, "2026-03-01T05:02:11.5Z " .. long .. "\n" }, { long })
 end)
 
 test("what a node says of a log that is gone is no line of it", function()
