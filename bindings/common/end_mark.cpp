@@ -16,6 +16,7 @@ namespace {
 constexpr char kMarkLead = '\036';
 constexpr std::string_view kShell = "/bin/sh";
 constexpr std::array<std::string_view, 3> kFirstShell{kShell, "-c", R"(eval "$OPSHOST_0")"};
+constexpr std::string_view kPodmanRefusal = "Error: ";
 /// Linux limits each argument and variable to 128 KiB.
 constexpr std::size_t kLongestPart = 100'000;
 
@@ -127,11 +128,15 @@ bool MarkedOutput::is_complete() const {
 // An empty stdout proves nothing: the connection may have been lost before the first mark.
 bool MarkedOutput::was_refused(std::int64_t exit_code) const {
   const bool has_no_mark = streams_[0].marks + streams_[1].marks == 0;
-  // Where the engine cannot set variables, `env` starts the shell.
-  const bool has_refusal = !mark_.starts_with(streams_[0].held) || streams_[1].held.starts_with("env: ");
+  // Docker refuses on stdout, and Podman on stderr. Where the engine cannot set variables, `env` starts the shell.
+  const std::string& errors = streams_[1].held;
+  const bool has_refusal =
+      !mark_.starts_with(streams_[0].held) || errors.starts_with(kPodmanRefusal) || errors.starts_with("env: ");
   return (exit_code == 126 || exit_code == 127) && has_no_mark && has_refusal;
 }
 
-bool MarkedOutput::lacks_shell() const { return streams_[0].held.contains(std::format("\"{}\"", kShell)); }
+bool MarkedOutput::lacks_shell() const {
+  return streams_.at(streams_[1].held.starts_with(kPodmanRefusal) ? 1 : 0).held.contains(kShell);
+}
 
 }  // namespace opshost::place

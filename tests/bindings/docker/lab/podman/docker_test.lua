@@ -118,3 +118,11 @@ test("recreate of a paused container keeps its limits, adds none, and clears the
     t.equal({ after, container:inspect().HostConfig.RestartPolicy.Name }, { before, "no" })
   end)
 end)
+
+test("a program runs in a container without a shell", function()
+  with_container({}, function(container)
+    container:run { "rm", "/bin/sh" }
+    local result = container:run({ "cat" }, { stdin = "in" })
+    t.equal({ result.stdout, result.stderr }, { "in", "" })
+  end)
+end)
