@@ -28,7 +28,8 @@ local function text_of(result)
   local value = result.value
   local stdout = type(value) == "table" and (rawget(value, "stdout") or rawget(value, "stdout_tail")
     and ("[the first %s bytes are missing]\n"):format(value.stdout_dropped) .. value.stdout_tail)
-  if stdout then return tostring(stdout) .. tostring(rawget(value, "stderr") or "") end
+  local stderr = stdout and (rawget(value, "stderr") or rawget(value, "stderr_tail"))
+  if stdout then return tostring(stdout) .. tostring(stderr or "") end
   return type(value) == "table" and not is_object(value) and native.describe(value) or tostring(value)
 end
 

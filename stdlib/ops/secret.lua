@@ -39,7 +39,7 @@ local function command_error(command, failure)
   local problem = failure.message
   if failure.code == "local.exit" then
     problem = "it ended with exit code " .. detail.exit_code .. " and wrote to its error output: "
-      .. (plain_text.last_line(detail.stderr or "") or "nothing")
+      .. (plain_text.last_line(rawget(detail, "stderr_tail") or detail.stderr or "") or "nothing")
   elseif failure.code == "local.timeout" then
     problem = "it timed out and was killed"
   elseif failure.code == "local.signal" then

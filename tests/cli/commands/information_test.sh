@@ -190,7 +190,7 @@ same "what it lacks" 'opshost V lacks what needs/newer.lua uses:
   needs/newer.lua:1:79: unknown module "cloud"
   needs/newer.lua:2:9: "local" has no function "teleport"
   needs/newer.lua:3:39: unknown field "hurry" of RunOptions; it has stdin, cwd, as_user, accept, grace, max_output, stdout_file, on_line, repeatable, env, timeout
-  needs/newer.lua:4:45: a CommandResult has no field "mood"; it has stdout, stdout_tail, stderr, stdout_dropped, stderr_dropped, duration, exit_code, signal, output_open
+  needs/newer.lua:4:45: a CommandResult has no field "mood"; it has stdout, stdout_tail, stderr, stderr_tail, stdout_dropped, stderr_dropped, duration, exit_code, signal, output_open, disk_full
   needs/lib/helper.lua:1:23: "ssh" has no function "beam"
 A newer opshost may have it, if the name is not misspelt.
 opshost V has every name that was found in good.lua' "$(sed -E 's/^opshost [^ ]+( \([^)]*\))?/opshost V/' "$TMPDIR/stdout")"
