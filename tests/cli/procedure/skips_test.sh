@@ -149,7 +149,7 @@ echo edited >a/conf
 run resume last --rollback --json
 run resume last --rollback --skip-step "$(jq -r '.error.detail.obstacles[0].step' "$TMPDIR/stdout")"
 exits 7 "the masking of passwords leaves the path of a step, and the JSON around it, intact"
-run eval "print([[s/^PASSWORD=\"hunter2\"/ PASSWORD=' hunter2']])"
+run eval --masked "print([[s/^PASSWORD=\"hunter2\"/ PASSWORD=' hunter2']])"
 prints "s/^PASSWORD=\"***\"/ PASSWORD='***'"
 
 scenario "local results = ctx:each(p.hosts, {}, function(host)

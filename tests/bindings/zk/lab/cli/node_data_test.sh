@@ -9,22 +9,22 @@ nowhere() { ! grep -rF -- "$1" state "$TMPDIR/stdout" "$TMPDIR/stderr"; }
 mkdir state
 
 cat >p.lua <<'END'
-return require("ops.procedure").define { summary = "x", uses = { zk = "change" }, run = function(ctx)
+return require("ops.procedure").define { summary = "x", uses = { zk = "change", ["local"] = "change" }, run = function(ctx)
   local z, word = require("zk").connect { hosts = os.getenv "LAB_ZK_CONNECT" }, "Tr0ub" .. (os.getenv "WORD" or "4dor")
   ctx:step("create", { run = function() z:create("/shop", word) end })
-  ctx:step("set", { run = function() z:set("/shop", "user: shop\npassword: " .. word) z:create("/limit", "100") end })
+  ctx:step("set", { run = function() z:set("/shop", "user: shop\npassword: " .. word) z:create("/limit", "max=100") end })
   ctx:step("both", { run = function()
     z:transaction { { op = "create", path = "/shop/a", data = "<password>" .. word .. "</password>" },
       { op = "set", path = "/shop", data = word } }
   end })
-  ctx:step("last", { run = function() assert(os.getenv "PASS") end })
+  ctx:step("last", { run = function() require("local").run { "printenv", "PASS" } end })
 end }
 END
 for option in --details --json --page; do
   run plan "$option" p.lua
   holds "plan $option" nowhere Tr0ub
 done
-holds "the page shows data that is no secret" grep -qE '^ +< 100$' "$TMPDIR/stdout"
+holds "the page shows data that is no secret" grep -qE '^ +< max=100$' "$TMPDIR/stdout"
 run plan --save state/plan p.lua
 WORD=4dur run run --as-planned state/plan p.lua
 exits 5 "other data of the same size departs from the plan"
@@ -42,7 +42,7 @@ sed -i 's/step("create"/step("renamed"/' p.lua
 PASS=1 run resume last --edited --without-plan
 exits 3 "a renamed step would create the node again"
 sed -i 's/step("renamed"/step("create"/' p.lua
-PASS=1 run resume last --edited
+PASS=1 run resume last --edited --answer last=retry
 exits 0 "the resume"
 run eval 'zk.connect { hosts = os.getenv "LAB_ZK_CONNECT" }:get("/shop").data'
 prints Tr0ub4dor
