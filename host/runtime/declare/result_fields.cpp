@@ -60,13 +60,22 @@ std::string unknown_name_text(std::string_view shape, std::string_view name) {
          describe(Value(std::string(name))) + hint_for(name, names);
 }
 
-/// opshost's own Lua tests the fields of values of any type. Its `__index` functions only pass a read on.
+/// True if the frame is an `__index` function that was asked for the same name, which is at index 2.
+bool passes_read_on(lua_State* state, const lua_Debug& frame) {
+  if (frame.name == nullptr || std::string_view(frame.name) != "__index") return false;
+  if (lua_getlocal(state, &frame, 2) == nullptr) return false;
+  const bool is_same = lua_rawequal(state, 2, -1) != 0;
+  lua_pop(state, 1);
+  return is_same;
+}
+
+/// opshost's own Lua tests the fields of values of any type, so it gets nil.
 bool is_read_by_script(lua_State* state) {
   lua_Debug frame{};
   for (int level = 1; lua_getstack(state, level, &frame) != 0 && lua_getinfo(state, "Sn", &frame) != 0; ++level) {
     if (std::string_view(frame.what) == "C") continue;
     if (!is_internal_chunk(frame.source)) return true;
-    if (frame.name == nullptr || std::string_view(frame.name) != "__index") return false;
+    if (!passes_read_on(state, frame)) return false;
   }
   return false;
 }
