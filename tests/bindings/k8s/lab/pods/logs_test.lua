@@ -152,7 +152,7 @@ test("a plain script follows quiet logs and watches without a timeout, and a pro
     cluster:wait_exists("pod", "quiet-0")
     cluster:pod("quiet-0"):wait_ready()
     for _, call in ipairs { "pod('quiet-0'):logs { follow = true, %s }",
-      "statefulset('quiet'):logs { follow = true, %s }", "watch('pods', { %s })" } do
+      "workload('statefulset/quiet'):logs { follow = true, %s }", "watch('pods', { %s })" } do
       local function outcome(option, how)
         return silence.outcome(("local more = require('k8s').connect { kubeconfig = %q, context = 'admin', "
           .. "namespace = %q }:" .. call .. " more() return more"):format(support.kubeconfig, namespace, option), how)
