@@ -73,6 +73,7 @@ t.test("a name in another database is found in statements, routines and triggers
   finds("audit", header "live" .. trigger "INSERT INTO audit.log VALUES (NEW.id)")
   finds("4 live", header "live" .. "INSERT INTO `live`.`a` VALUES\n(1);\n")
   finds("6 live", header "live" .. "INSERT INTO `a` VALUES\n(1);\nDROP TABLE live.a;\r\n")
+  finds("3 live", ("INSERT INTO a VALUES (1);\n"):rep(2) .. "INSERT INTO a VALUES (2); DROP TABLE live.a;\n")
   finds("live", "/*!50001 CREATE ALGORITHM=UNDEFINED */\n/*!50001 VIEW `v` AS select 1 from `live`.`a` */;\n")
   finds("live", body "/*!50106 CREATE*/ /*!50106 EVENT `e` ON SCHEDULE EVERY 1 DAY DO DELETE FROM live.a */")
   finds("live", "delimiter $$\nCREATE PROCEDURE p() SELECT live FROM live$$\nCALL live.p$$\n")

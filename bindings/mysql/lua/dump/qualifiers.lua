@@ -1,5 +1,5 @@
 -- The part of the awk program of reader.lua that finds the names of other databases in qualified names, such as
--- `live.orders`. It uses that program's `only`, `used`, `has_use`, `has_header`, `concerns`, `is_system` and `unquoted`.
+-- `live.orders`. It uses the variables and functions of that program.
 
 -- A.B.C begins with a database. A.B does so where SQL expects a table, or if nothing introduces A: a table, an alias or
 -- a variable also appears alone in its statement, or the dump creates it. A dump that goes back into its own database
@@ -135,13 +135,15 @@ return [==[
       if (ending == ");") end_statement()
       return 1
     }
-    function note_qualifiers(text,  at, is_last) {
+    function note_qualifiers(text,  at, head, is_last) {
       if (substr(text, length(text)) == "\r") text = substr(text, 1, length(text) - 1)
       if (NR == 1 && substr(text, 1, 3) == "\357\273\277") text = substr(text, 4)
       if (verb == "" && text ~ /^(INSERT|REPLACE) / && (at = index(text, " VALUES ("))) {
-        scan(substr(text, 1, at + 7) "(")
+        head = substr(text, 1, at + 8)
         text = substr(text, at + 9)
-        if (in_rows && depth == 1 && unclosed == "") { depth = 0; text = "(" text }
+        # With --skip-extended-insert, each row has the same head.
+        if (head == known_head) { verb = "insert"; in_rows = depth = 1 } else scan(head)
+        if (in_rows && depth == 1 && unclosed == "") { known_head = head; depth = 0; text = "(" text }
       }
       if (substr(text, 1, 1) == "(" && skips_rows(text)) return
       # The same for the columns of thousands of tables.
@@ -151,7 +153,8 @@ return [==[
         origin_is_read = 1
       }
       if (verb == "" && text ~ /^\/\*![0-9]+ SET sql_mode/) use_escapes(text !~ /NO_BACKSLASH_ESCAPES/)
-      if (!parts && verb == "" && tolower(text) ~ /^[ \t]*delimiter[ \t]+[^ \t]+[ \t]*$/ || text ~ /^DELIMITER ;;?$/) {
+      if (!parts && verb == "" && tolower(text) ~ /^[ \t]*delimiter[ \t]+[^ \t]+[ \t]*$/ ||
+          text ~ /^DELIMITER ;;?$/) {
         end_statement()
         unclosed = ""
         delimiter = text
@@ -176,7 +179,8 @@ return [==[
     BEGIN {
       set_of("if not exists into ignore low_priority high_priority delayed body", MODIFIER)
       set_of("insert replace truncate references nextval lastval setval", BEFORE_TABLE)
-      set_of("select set where group order having limit union values value window into duplicate returning", AFTER_TABLES)
+      set_of("select set where group order having limit union values value window into duplicate returning",
+        AFTER_TABLES)
       set_of("table view trigger procedure function event sequence package index database schema user", OBJECT)
       delimiter = ";"
       use_escapes(1)
