@@ -85,7 +85,9 @@ std::string stream_of(const Change& change, const char* name, const char* old_na
 std::string stdout_of(const Change& change) {
   return stream_of(change, "stdout", "output") + stream_of(change, "stdout_tail", "stdout_tail");
 }
-std::string stderr_of(const Change& change) { return stream_of(change, "stderr", "errors"); }
+std::string stderr_of(const Change& change) {
+  return stream_of(change, "stderr", "errors") + stream_of(change, "stderr_tail", "stderr_tail");
+}
 
 ValueList undone(const History& history) {
   ValueList paths;

@@ -21,9 +21,18 @@ namespace {
 
 bool is_plan(const Context* context) { return context->gate->mode == gate::Mode::plan; }
 
-/// The prompt refuses at once, because its later lines have nothing to do with this one.
+bool is_in_procedure_that_changes(const std::string& module, const Context& context) {
+  const auto* scope = context.scheduler->current_scope();
+  if (scope == nullptr || !scope->uses) return false;
+  const auto use = scope->uses->find(module);
+  return use != scope->uses->end() && use->second != Effect::observe;
+}
+
+/// The prompt refuses at once, because its later lines have nothing to do with this one. So does a procedure, because
+/// its resume would get the recorded list without the refusal.
 void refuse_changes(const std::string& module, const std::string& reason, const Context* context) {
-  if (context->gate->confirm_destroy) throw Error("usage.argument", reason);
+  if (context->gate->confirm_destroy || is_in_procedure_that_changes(module, *context))
+    throw Error("usage.argument", reason);
   refuse_module(module, reason);
 }
 

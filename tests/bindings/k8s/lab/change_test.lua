@@ -121,6 +121,11 @@ test("a selector that is nil lists everything, but the script changes nothing af
     t.truthy(refused.stderr:gsub("%s+", " "):find("the change was not sent, because `labels` of Cluster:objects at %S*"
       .. "script.lua:3 was nil, which selects everything. Check where its value comes from, or set the option only if "
       .. "it has a value"), refused.stderr)
+    local procedure = support.script(namespace, [[
+      return require("ops.procedure").define { summary = "Delete", uses = { k8s = "destroy" }, run = function(ctx)
+        print(#ctx:fact("all", function() return cluster:objects("configmaps", { labels = ({}).selector }) end))
+      end }]])
+    t.equal({ procedure.stdout, procedure.stderr:find("was nil, which selects everything") ~= nil }, { "", true })
     t.equal({ script("{ timeout = '30s' }").exit_code, support.stored(namespace, "configmap", "kept") }, { 0 })
   end)
 end)
