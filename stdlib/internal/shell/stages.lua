@@ -88,6 +88,8 @@ local function rules_of(pipeline, index, written, verb)
   local passing, if_closed, if_quiet = "141", "", verb == "read" and "1" or ""
   if position_of(command, SEARCHES) == 1 and not command.opens_file then
     passing, if_quiet = "141 1", ""
+  elseif position_of(command, { ls = true }) == 1 and written:find("%s2> ?/dev/null") then
+    passing, if_quiet = "141 1 2", "" -- a glob without a match: 2 of GNU ls, 1 of the others
   elseif stages.is_search(command) and (command.kind == "simple" or not written:find("[2&]>")) then
     if_quiet = "1 123" -- xargs ends with 123 after any failure of its program
   end
