@@ -39,6 +39,10 @@ lost() {
     }
     function fits(kind, old, new, was, is, one) {
       if (old == new || kind == "function" && old == "") return 1
+      if (old ~ /^\(?table<.*>\)?\?$/ && new ~ /^\(?table<.*>\)?\?$/) {
+        gsub(/^\(|\)?\?$/, "", old)
+        gsub(/^\(|\)?\?$/, "", new)
+      }
       if (old ~ /^table<string, .*>$/ && new ~ /^table<string, .*>$/)
         return fits(kind, substr(old, 15, length(old) - 15), substr(new, 15, length(new) - 15))
       alternatives(old, was)

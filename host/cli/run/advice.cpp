@@ -23,8 +23,8 @@ bool has_line(const Value& result, std::string_view stream) {
 std::string advice_about_exit(const Error& error) {
   const auto& code = error.code();
   const auto& result = error.detail();
-  // The text is from stdlib/internal/shell. `accept` would not help, and a signal was opshost's own.
-  if (text_field(result, "stderr").contains(", so the line was ended. "))
+  // `accept` would not help, and a signal was opshost's own.
+  if (message_words::has_ended_line(text_field(result, "stderr")))
     return "correct the command that has failed, or allow its failure with `|| true`; see `opshost help commands`";
   if (code != "ssh.exit" && code != "local.exit" && code != "docker.exit" && code != "k8s.exit") return {};
   // The caller of ops.service has no `accept`.
@@ -71,15 +71,19 @@ std::string advice_about_removed(std::string_view message) {
   return {};
 }
 
-/// Advice for a method called on a plain table: the handles with that method, and how to get one.
-std::string advice_about_method(std::string_view message, Runtime& runtime) {
-  if (!message_words::calls_method(message)) return {};
-  const auto name = message_words::nil_that_was_used(message);
+/// Advice for a method called on a plain table or a record: the handles with that method, and how to get one.
+std::string advice_about_method(const Error& error, Runtime& runtime) {
+  const bool is_call = message_words::calls_method(error.message());
+  if (!is_call && error.code() != "usage.unknown_name") return {};
+  const auto name =
+      is_call ? message_words::nil_that_was_used(error.message()) : message_words::unknown_field(error.message());
   std::string text;
   for (const auto* module : runtime.modules().declared()) {
     if (const auto handles = handles_with(*module, name); !handles.empty()) text += "; " + handles;
   }
-  return text.empty() ? text : "`" + std::string(name) + "` is called on a value without methods" + text;
+  if (text.empty()) return text;
+  if (is_call) return "`" + std::string(name) + "` is called on a value without methods" + text;
+  return "use one of its fields. A record has no method `" + std::string(name) + "`" + text;
 }
 
 /// Advice for the use of a nil: Lua's message names the line, but not the cause.
@@ -95,7 +99,7 @@ const Value* hints_of(const Error& error) { return internal_field(error, "hints"
 std::string advice_for(const Error& error, Runtime& runtime) {
   // If all items of a fan-out failed with the same error, its advice helps more.
   if (error.code() == "group.failed" && error.cause() != nullptr) return advice_for(*error.cause(), runtime);
-  for (auto advice : {advice_about_method(error.message(), runtime), advice_about_removed(error.message()),
+  for (auto advice : {advice_about_method(error, runtime), advice_about_removed(error.message()),
                       advice_about_nil(error.message())}) {
     if (!advice.empty()) return advice;
   }

@@ -137,11 +137,11 @@ test("Docker 1.11: a program gets its environment and directory from the contain
     for _, request in ipairs(asked()) do
       if request.path:find("/exec$") then sent = data.from_json(request.body) end
     end
-    local mark = table.remove(sent.Cmd, 2)
-    if mark:find("^WORD=") then mark, sent.Cmd[2] = sent.Cmd[2], mark end
-    t.truthy(mark:find("^OPSHOST_%w+=%x+$"), mark)
-    t.equal(sent, { AttachStdin = false, AttachStdout = true, AttachStderr = true, Tty = false, User = "mysql",
-      Cmd = { "env", "WORD=a b", "/bin/sh", "-c", 'cd "$0" && exec "$@"', "/data", "mysql", "-e", "select 1" } })
+    -- The variables of the marks are among those of the script.
+    sent.Cmd = require("ops.list").filter(sent.Cmd, function(word) return not word:find("^OPSHOST_%w+=") end)
+    t.equal(sent, { AttachStdin = true, AttachStdout = true, AttachStderr = true, Tty = false, User = "mysql",
+      Cmd = { "env", "WORD=a b", "/bin/sh", "-c", 'cd "$0" && exec "$@"', "/data", "/bin/sh", "-c", 'eval "$OPSHOST_0"',
+        "mysql", "-e", "select 1" } })
   end)
 end)
 

@@ -120,8 +120,8 @@ test("a listed container is used as a handle: the advice tells how to get one", 
       local script = ('for _, c in ipairs(require("docker").connect(%q, { tls = false }):containers()) do '
         .. 'c:read({ "ls" }) end'):format(endpoint)
       local said = machine.read({ ours, "eval", script }, { accept = { 1 } }).stderr
-      t.equal(said:match("opshost: .*"), "opshost: eval:1: attempt to call method 'read' (a nil value)\n"
-        .. "What to do: `read` is called on a value without methods; a Container has one, from Engine:container.\n")
+      t.equal(said:match("What to do: .*"), "What to do: use one of its fields. A record has no method `read`; a "
+        .. "Container has one, from Engine:container.\n")
     end)
 end)
 

@@ -9,6 +9,7 @@ ANSWERS is JSON: for "METHOD /path" (without the query) an object with
     cut      how many bytes of the body are sent before the connection is closed
     stream   the two outputs of a container, as a list of [1 or 2, text], on an upgraded connection, which stays open for
              `hold` seconds more
+    marked   true: `stream` is between the marks that the last exec's shell writes
     pieces   the body in chunks, a list of texts or of such outputs; the connection stays open afterwards for `hold`
              seconds (60 unless given) and then breaks off
     missing  how many bytes of the last piece of `stream` or `pieces` never come
@@ -20,6 +21,7 @@ import base64
 import http.server
 import json
 import os
+import re
 import struct
 import sys
 import threading
@@ -32,6 +34,7 @@ asked = open(sys.argv[3], "w", encoding="utf-8", buffering=1)
 
 
 lock = threading.Lock()
+marks = []
 
 
 def next_answer(what):
@@ -69,6 +72,10 @@ class Handler(http.server.BaseHTTPRequestHandler):
             request["login"] = json.loads(base64.urlsafe_b64decode(self.headers["X-Registry-Auth"]))
         asked.write(json.dumps(request) + "\n")
         answer = next_answer(f"{self.command} {url.path}")
+        marks.extend(re.findall(r"OPSHOST_MARK=([0-9a-f]+)", body))
+        if answer.get("marked"):
+            both = [[output, "\x1e" + marks[-1]] for output in (1, 2)]
+            answer = {**answer, "stream": both + answer["stream"] + both}
         time.sleep(answer.get("wait", 0))
         if answer.get("drop"):
             self.close_connection = True

@@ -204,7 +204,7 @@ test("a plan does not take the placeholder of an unknown value for a syntax erro
   machine.write_file(folder .. "/stop.lua", [[
     local machine, ops = require "local", require "ops"
     machine.run(ops.shell("cd /; kill " .. machine.run({ "cat", "pid" }).stdout))]])
-  local plan = machine.read(ops.shell "/proc/$PPID/exe plan stop.lua", { cwd = folder }).stdout
+  local plan = machine.read(ops.shell "/proc/$PPID/exe plan stop.lua", { cwd = folder, accept = { 10 } }).stdout
   t.truthy(plan:find("cd /; kill <stdout of change 1>", 1, true), plan)
 end)
 

@@ -53,6 +53,9 @@ prints ready
 BEFORE=$machine run_lua commands stdout_file
 holds "the archive" tar -tzf logs.tar.gz app.log
 
+run_lua records exit_code
+shows '^0\s+nil$' '^false.*a CommandResult has no field "rc"; it has stdout, '
+
 run_lua deadlines ops.deadline
 says_nothing
 # The body of the example is a comment, so it runs once more with a call in that place, and with a short deadline.

@@ -178,7 +178,8 @@ procedure 'ctx:group("both", function(group)
   group:spawn(function() ctx:step("one", { run = function() ctx:fail("broken") end }) end)
   group:spawn(function()
     ops.wait_until(function() return machine.exists("speak") ~= nil end, { every = "10ms" })
-    ops.with({ close = function() local _ = machine.read({ "true" })["std" .. "ot"] end }, function() end)
+    local handle = { close = function() error("the server has left", 0) end }
+    pcall(ops.with, setmetatable(handle, { __tostring = function() return "it" end }), function() error("x") end)
     print("what another host prints")
   end)
 end)'
@@ -193,9 +194,8 @@ touch speak
 sees 'what another host prints'
 types '4'
 shows "messages and output go above what is typed" <<'END'
-HH:MM:SS warning: p.lua:8: a CommandResu
-lt has no field "stdot"; did you mean "s
-tdout"? It reads as nil.
+HH:MM:SS warning: closing it failed too:
+ the server has left
 what another host prints
 repair> "a line 数据库 that is longer th
 an the window" .. 41

@@ -183,7 +183,7 @@ return procedure.define {
       machine.write_file("step.txt", "begun")
       if p.place == "field" then ssh.connect { host = "h", known_hosts = "k", password = password } end
       if p.place == "list" then ssh.hosts { { host = "h", password = password } } end
-      local options = { env = { API_TOKEN = 71364198 } }
+      local options = { env = { API_TOKEN = 71364198.5 } }
       machine.read({ "true" }, options)
     end })
   end,

@@ -125,7 +125,7 @@ TEST_CASE("a change that failed before it was sent is not its step's last; one t
   GateTest test;
   const auto after = [&](const std::string& first) {
     return test.run_in(kEverything, "scopes.step('s', false) pcall(bench.make, '" + first +
-                                        "') local _, e = pcall(bench.put, '/b', 'x') return e.code or 'sent'");
+                                        "') local ok, e = pcall(bench.put, '/b', 'x') return ok and 'sent' or e.code");
   };
   CHECK(after("fail") == "\"sent\"");
   CHECK(after("exit") == R"("gate.after_unrepeatable")");
