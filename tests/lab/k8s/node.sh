@@ -49,6 +49,7 @@ oomScoreAdj: 0
 makeIPTablesUtilChains: false
 evictionHard: {memory.available: 50Mi}
 imageGCHighThresholdPercent: 100
+containerLogMaxSize: 100Mi
 nodeStatusUpdateFrequency: 3s
 nodeStatusReportFrequency: 5m
 volumePluginDir: $LAB_DIR/k8s/plugins

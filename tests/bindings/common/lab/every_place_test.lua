@@ -76,6 +76,18 @@ test("a full disk ends the command that writes a stdout_file", function()
   assert(ok, problem)
 end)
 
+test("a failed pipeline or statement ends a shell line, with bash or BusyBox; a closed pipe does not", function()
+  everywhere(function(place, folder, binding)
+    for _, line in ipairs { "cat missing | gzip >new && touch moved",
+      "cd . || exit; cat missing | grep -v x; touch moved", "cp missing copy; touch moved" } do
+      t.raises(binding .. ".exit", function() place.run(ops.shell(line), { cwd = folder, accept = "any" }) end)
+    end
+    t.equal(place.exists(folder .. "/moved"), nil)
+    t.raises(binding .. ".exit", function() place.read(ops.shell "cat missing | wc -c", { cwd = folder }) end)
+    t.equal(place.run(ops.shell "if yes | grep -q y; then echo found; else echo flipped; fi").stdout, "found\n")
+  end)
+end)
+
 test("a secret can be the input, a variable and the content of a file", function()
   local secret = ops.secret.command({ "printf", "every-place-secret" })
   local awkward = " a\\n \\0101 'b' \"$c\" %s\né\n\n"

@@ -7,8 +7,8 @@ local support = require "bindings.k8s.lab.support"
 local t = require "testing"
 
 local NUMBERS = relay.numbers(300000)
--- More than the buffers on its way take, and less than the 10 MiB at which the kubelet rotates it.
-local LARGE_LOG = [[awk 'BEGIN { for (i = 1; i <= 9000; i++) printf "%0900d\n", i }']]
+-- More than the buffers on its way take, which may grow to 32 MiB, and less than the size at which the lab rotates it.
+local LARGE_LOG = [[awk 'BEGIN { for (i = 1; i <= 6000; i++) printf "%09000d\n", i }']]
 
 --- fn(pod, link, direct, cluster): `pod` and `cluster` are behind the relay. The pod runs `first`, and then sleeps.
 local function test(name, first, fn)
