@@ -29,6 +29,7 @@ local ON_PURPOSE = "opshost_ended=1 "
 ---@field functions table<string, shell.Command?>  those that the line defines
 ---@field edits shell.Edit[]
 ---@field checked shell.Checked
+---@field sets_errexit boolean?  it has its own `set -e`
 ---@field reads_codes boolean?  it has PIPESTATUS, so it checks its pipelines itself, and our calls would replace them
 local Rewriting = {}
 Rewriting.__index = Rewriting
@@ -114,8 +115,30 @@ local function conditions_of(command)
   return conditions
 end
 
+--- Nobody would see that `set -e` has ended a loop which outlives the line.
+---@param list shell.List
+function Rewriting:exempt_background(list)
+  for _, statement in ipairs(list) do
+    for _, pipeline in ipairs(statement.is_background and statement or {}) do
+      for _, command in ipairs(pipeline) do
+        if command.kind == "subshell" then -- braces around it would change $!
+          table.insert(self.edits, { at = command.first + 1, text = " set +e; ", rank = -3e9 })
+        elseif not structure.is_single({ { { first = command.first, command } } }, self.functions) then
+          self:enclose(command.first, command.last, " { set +e; ", "; } ")
+        end
+      end
+    end
+  end
+end
+
 function Rewriting:check_statements()
   self.checked.checks_statements, self.checked.can_skip = true, true
+  if not self.checked.has_wait and not self.sets_errexit then
+    self:exempt_background(self.list)
+    structure.each_command(self.list, function(command)
+      for _, body in ipairs(command.bodies) do self:exempt_background(body) end
+    end)
+  end
   structure.each_command(self.list, function(command)
     local prefix = command.words[1] == "exit" and ON_PURPOSE or conditions_of(command).EXIT and "opshost_"
     if prefix then table.insert(self.edits, { at = command.program_at, text = prefix, rank = 0 }) end
@@ -137,6 +160,10 @@ return function(line, verb)
   structure.each_command(self.list, function(command)
     if command.kind == "function" then self.functions[command.words[1]] = command end
     if command.words[1] == "wait" then checked.has_wait = true end
+    if command.words[1] == "set" then
+      local options = table.concat(command.words, " ")
+      self.sets_errexit = self.sets_errexit or (options:find(" %-%a*e") or options:find("%-%a*o errexit")) ~= nil
+    end
     for condition in pairs(conditions_of(command)) do checked.trapped[condition] = true end
   end)
   self.reads_codes = (line:find("%${?PIPESTATUS") or line:find("PIPESTATUS%[")) ~= nil

@@ -209,8 +209,10 @@ test("a plan does not take the placeholder of an unknown value for a syntax erro
 end)
 
 test("a loop that outlives the line is not checked", function()
-  local folder = machine.temp()
-  machine.run(ops.shell "mkfifo go; { read -r l <go; false | true; touch alive; } >/dev/null 2>&1 &", { cwd = folder })
-  machine.run(ops.shell "echo >go", { cwd = folder })
-  ops.wait_until(function() return machine.exists(folder .. "/alive") ~= nil end, { timeout = "30s", every = "10ms" })
+  for _, form in ipairs { "{ %s; }", "(%s)", "for i in 1; do %s; done", "f() { %s; }; f" } do
+    local folder, loop = machine.temp(), form:format("read -r l <go; false | true; false; touch alive")
+    machine.run(ops.shell("mkfifo go; " .. loop .. " >/dev/null 2>&1 &"), { cwd = folder })
+    machine.run(ops.shell "echo >go", { cwd = folder })
+    ops.wait_until(function() return machine.exists(folder .. "/alive") ~= nil end, { timeout = "30s", every = "10ms" })
+  end
 end)

@@ -124,7 +124,8 @@ end)
 
 test("on a host a secret variable is on no command line, also with sudo, when tracked, and in a job", function()
   local host, secret = ssh_lab.connect(), ops.secret.hide("not-on-a-command-line")
-  local show = ops.shell 'cat /proc/[0-9]*/cmdline 2>/dev/null | grep -ac "not-on-a-comman[d]"; echo "$A"; cat'
+  local show = ops.shell
+    'cat /proc/[0-9]*/cmdline 2>/dev/null | grep -ac "not-on-a-comman[d]" || :; echo "$A"; cat'
   local expected = "0\nnot-on-a-command-line\nrest"
   for _, options in ipairs { {}, { as_user = "root" }, { tracked = true }, { tracked = true, as_user = "root" } } do
     options.env, options.stdin = { A = secret }, "rest"

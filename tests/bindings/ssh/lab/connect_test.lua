@@ -280,7 +280,7 @@ test("a password, by the one way that the server takes", function()
     right.known_hosts, right.host_key = machine.temp() .. "/known", "accept-new"
     t.equal(lab.connect_bare(right):read({ "id", "-un" }).stdout, "lab\n")
   end
-  local wrong = { user = "lab", password = secret.env "LAB_SSH_KEY_USER" }
+  local wrong = { user = "lab", password = secret.hide "a-wrong-password" }
   t.raises("ssh.auth", "lab@127.9.0.1:12222" .. refused_login "password",
     function() lab.connect_bare(wrong):alive() end)
 end)
