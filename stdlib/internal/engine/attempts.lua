@@ -6,6 +6,7 @@ local run = native.internal("process/run")
 local frames = native.internal("process/frame")
 local continuation = native.internal("engine/replay/continuation")
 local doubt = native.internal("operator/questions/doubt")
+local notes = native.internal("journal/notes")
 local points = native.internal("process/points")
 local repair = native.internal("operator/questions/repair")
 local step_options = native.internal("engine/step_options")
@@ -40,6 +41,7 @@ end
 ---@return any
 local function record_with(step, kind, fields, value)
   if value == nil or native.blanked_place(value) then
+    if value ~= nil and step.options.undo then notes.secret_value(step.path):set(true) end
     native.record(kind, fields, true, fields.state ~= "skipped" and may_sync_later(step))
     return nil
   end

@@ -43,6 +43,8 @@ notes.followed_fact = fact "<fact> (read again)"
 notes.kept_fact = mark "read again: <fact>"
 --- A resume has taken a new value for it. The checks after the fact are outdated.
 notes.renewed_fact = mark "new value: <fact>"
+--- The value of the step has a secret, so the journal lacks it.
+notes.secret_value = mark "value not recorded: <step>"
 --- A resume has found that the check still holds.
 notes.checked_again = mark "checked again: <check>"
 --- `count` answers have accepted that the check is false. The key of the next question has the next number.

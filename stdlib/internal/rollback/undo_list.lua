@@ -147,6 +147,22 @@ local function remaining(undos)
   end)
 end
 
+--- The options of a step's undo. nil as its value means a change in doubt, so an undo that takes a value which was not
+--- recorded must fail instead.
+---@param path string
+---@param options table
+---@param record table
+---@return table
+local function options_of_undo(path, options, record)
+  if record.value ~= nil or not options.undo or not notes.secret_value(path):read() then return options end
+  if (native.get_local(options.undo, 1) or "_") == "_" then return options end
+  return setmetatable({ undo = function()
+    frames.fail("procedure.no_value", ('the undo of "%s" needs the value of its step, which the journal lacks because '
+      .. "it contains a secret. Revert that step by hand, then add --skip-step. In future, let the step back up its "
+      .. "secrets on the host"):format(path))
+  end }, { __index = options })
+end
+
 ---@return procedure.Undo[]
 local function all_undos()
   local list = {}
@@ -154,7 +170,8 @@ local function all_undos()
   for path, step in pairs(run.undos) do
     local record = step.by_hand or native.step_state(path)  -- a manual task has no step record (manual.lua)
     if record and record.changed and not of_handlers[path] then
-      list[#list + 1] = { path = step_kind.undo_of(path), options = step.options.for_undo or step.options, s = step.s,
+      local options = options_of_undo(path, step.options.for_undo or step.options, record)
+      list[#list + 1] = { path = step_kind.undo_of(path), options = options, s = step.s,
         enclosure = step.enclosure, frame = step.frame, value = step_result.value_in(path, record),
         order = undo_order.of(path, record) }
     end

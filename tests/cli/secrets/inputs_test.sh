@@ -25,4 +25,22 @@ for input in 'user: shop\npassword: Tr0ub4dor\n' '<password>Tr0ub4dor</password>
   exits 0 "a resume"
   holds "does not send the input again" test ! -e got
 done
+
+# nil would tell the undo that the change is in doubt, and it would restore nothing.
+for parameter in old _; do
+  procedure_2 'ctx:step("s", { run = function() sh "s" return "password=Tr0ub4dor" end,
+  undo = function('$parameter') sh "undo" end })'
+  run run p.lua
+  run resume last --rollback --yes
+  if [[ $parameter == old ]]; then
+    holds "an undo that takes a value with a secret fails" test "$status" != 0
+    mentions 'the undo of "s" needs the value of its step, which the journal lacks because it contains a secret'
+    logged s
+    run resume last --rollback --yes --skip-step s
+    exits 7 "and can be skipped"
+  else
+    exits 0 "an undo that ignores it"
+    logged 's undo'
+  fi
+done
 finish
