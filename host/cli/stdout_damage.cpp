@@ -3,7 +3,9 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include <algorithm>
 #include <cerrno>
+#include <cmath>
 #include <utility>
 
 #include "host/cli/session.hpp"
@@ -12,6 +14,7 @@
 #include "host/runtime/base/os/terminal.hpp"
 #include "host/runtime/base/secrets/displayed.hpp"
 #include "host/runtime/base/text/json_text.hpp"
+#include "host/runtime/base/text/utf8.hpp"
 #include "host/runtime/log/log.hpp"
 #include "host/runtime/terminal/output_format.hpp"
 
@@ -23,6 +26,7 @@ bool wants_all_masks = false;
 bool wants_no_masks = false;
 bool has_data_on_stdout = false;
 bool has_masked_result = false;
+bool has_altered_result = false;
 
 enum class StdoutReader : std::uint8_t {
   program,
@@ -58,6 +62,16 @@ int late_write_error() {
   return copy >= 0 && close(copy) != 0 && errno != EINTR ? errno : 0;
 }
 
+/// json_text writes null for a number that is not finite, and U+FFFD for a byte that is not UTF-8.
+bool fits_json(const Value& value) {
+  if (const auto* number = value.get_if<double>()) return std::isfinite(*number);
+  if (const auto* text = value.get_if<std::string>()) return is_utf8(*text);
+  if (const auto* list = value.get_if<ValueList>()) return std::ranges::all_of(*list, fits_json);
+  const auto* map = value.get_if<ValueMap>();
+  return map == nullptr ||
+         std::ranges::all_of(*map, [](const auto& field) { return is_utf8(field.first) && fits_json(field.second); });
+}
+
 /// Empty: none.
 std::string damage_of_stdout() {
   auto& output = standard_output();
@@ -66,6 +80,10 @@ std::string damage_of_stdout() {
     return "stdout could not be written (" + errno_text(error) +
            "), so the output is incomplete.\n"
            "What to do: check where stdout goes, and the free space there. No change was interrupted.\n";
+  }
+  if (has_altered_result) {
+    return "the result is not exact: JSON has no NaN, infinity, or text that is not UTF-8.\n"
+           "What to do: return such a value in another form, such as base64. The run is done.\n";
   }
   const bool is_inexact = has_masked_result || (has_data_on_stdout && output.was_masked());
   if (!is_inexact || wants_all_masks || reader_of_stdout() != StdoutReader::unknown) return {};
@@ -117,6 +135,7 @@ void treat_stdout_as_log() {
 std::string json_of_result(const Value& result) {
   const auto shown = displayed_value(result, masks_of_data());
   auto text = json_text(shown);
+  has_altered_result = !fits_json(result);
   has_masked_result = text != json_text(result);
   return text;
 }

@@ -123,6 +123,9 @@ function printer.print(value, options)
   if native.is_unknown(value) then value = tostring(value) end
   local is_json = native.is_json_output()
   if fan_out.is_results(value) and (options.columns or is_json) then value = fan_out.shown(value) end
+  if options.columns and type(value) == "table" then
+    native.internal("shapes").check_columns(is_list_of_records(value) and value or { value }, options.columns)
+  end
   if is_json then return print_json(value, options.columns) end
   local terminal = native.screen()
   if not terminal then return native.write(native.for_stdout(text_of, value, options.columns)) end

@@ -52,6 +52,24 @@ function shapes.of(value)
   return (shapes.of(rawget(metatable, "__index"))), true
 end
 
+--- Raises for a chosen column that no row can have. Rows of several servers may differ, so one of them is enough.
+---@param rows table[]
+---@param columns any[]?
+function shapes.check_columns(rows, columns)
+  for _, column in ipairs(rows[1] and columns or {}) do
+    local is_known = type(column) ~= "string"
+    for _, row in ipairs(is_known and {} or rows) do
+      local shape = type(row) == "table" and shapes.of(row)
+      is_known = not shape or rawget(row, column) ~= nil or shape:find("\0" .. column .. "\0", 1, true) ~= nil
+      if is_known then break end
+    end
+    if not is_known then
+      local names = (shapes.of(rows[1]) or ""):gsub("^%Z*%z(.*)%z$", "%1"):gsub("%z", ", ")
+      error(native.new_error("usage.unknown_name", ("no row has the column %q; they have %s"):format(column, names)), 0)
+    end
+  end
+end
+
 --- True if the value has no metatable, or one that only checks names. Digests and comparisons must not depend on that.
 ---@param value table
 ---@return boolean

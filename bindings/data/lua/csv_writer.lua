@@ -113,6 +113,7 @@ function writer.text(rows, options)
     -- Readers skip an empty line.
     lines[#lines + 1] = count == 1 and line == "" and '""' or line
   end
+  native.internal("shapes").check_columns(rows, options.columns)
   local columns = options.columns or columns_of(has_names and rows or object.columns(rows) and rows or {})
   if options.header and columns[1] then add_line(columns, #columns) end
   local fields = {}

@@ -125,6 +125,8 @@ void ScriptOptions::guard_against(const std::string& word, const std::vector<Opt
   }
   const bool is_limit_of_ansible = option == "-l" && chosen_inventory().file;
   const auto ignored = std::ranges::find(ours, is_limit_of_ansible ? "--limit" : long_name_of(option), &Option::name);
+  // It takes nothing from the script, and no refusal could protect what that prints.
+  if (ignored != ours.end() && option == "--masked") return ignored->set({});
   if (ignored == ours.end() || ignored->if_ignored == IfIgnored::harmless) return;
   if (ignored->is_for_procedures && use.is_procedure) return;
   const std::string advice = ignored->is_for_procedures ? "The option is for procedures, so omit it"

@@ -94,4 +94,10 @@ rm fail-last
 run resume last --in-doubt retry
 exits 1 "a recorded host of the inventory"
 mentions 'an InventoryHost has no field "role"'
+
+for call in 'ops.print(rows, options)' 'data.to_csv(rows, options)'; do
+  run eval 'local rows, options = ops.text.columns "Name  Phone\nann   1\n", { columns = { "name", "Phone" } } '"$call"
+  exits 1 "a chosen column that no row has: $call"
+  mentions 'no row has the column "Phone"; they have name, phone'
+done
 finish

@@ -13,6 +13,7 @@ local _ = require("ops").secret.env "TOKEN"
 print "password=swordfish hunter2-example"
 os.exit(0)
 END
+# shellcheck disable=SC2034  # read by their names below
 exact='password=swordfish hunter2-example' own='password=swordfish ***' all='password=*** ***'
 to_pipe() { status=0 && "$OPSHOST" "$@" 2>"$TMPDIR/stderr" | cat >"$TMPDIR/stdout" || status=$?; }
 to_log() { status=0 && "$OPSHOST" "$@" >"$TMPDIR/stdout" 2>&1 || status=$?; }
@@ -125,6 +126,16 @@ result_is '{"url":"/reset?token=abcdef123456","word":"***"}'
 CI=true to_pipe run --json --unmasked procedure.lua
 exits 0 "the same, unmasked"
 result_is '{"url":"/reset?token=abcdef123456","word":"hunter2-example"}'
+for value in '0 / 0' '"\255"'; do
+  echo "return require('ops.procedure').define { summary = 'x', uses = {}, run = function() return { $value } end }" >odd.lua
+  run run --json odd.lua
+  exits 2 "a result that JSON cannot hold: $value"
+  holds "it says so" grep -qF 'the result is not exact: JSON has no NaN, infinity, or text that is not UTF-8' "$TMPDIR/stderr"
+done
+echo 'print("password=swordfish", ...)' >arguments.lua
+run run arguments.lua --masked
+exits 0 "--masked after the name of a script that reads its arguments"
+prints $'password=***\t--masked'
 
 to_full() { status=0 && "$OPSHOST" "$@" >/dev/full 2>"$TMPDIR/stderr" || status=$?; }
 rm finished
