@@ -1,7 +1,6 @@
 #include "bindings/common/end_mark.hpp"
 
 #include <algorithm>
-#include <format>
 #include <random>
 #include <ranges>
 #include <utility>
@@ -61,7 +60,13 @@ std::vector<std::string> parts_of(std::string_view script) {
 
 std::string new_mark() {
   std::random_device random;
-  return std::format("{:08x}{:08x}{:08x}{:08x}", random(), random(), random(), random());
+  constexpr std::string_view kDigits = "0123456789abcdef";
+  std::string mark;
+  while (mark.size() < 32) {
+    auto bits = random();
+    for (int i = 0; i < 8; ++i, bits >>= 4U) mark += kDigits[bits % kDigits.size()];
+  }
+  return mark;
 }
 
 // The first shell has `argv` only for the engine's records. A second one replaces it, because `pgrep -f` and `pkill -f`
@@ -71,19 +76,20 @@ MarkedCommand between_marks(const std::vector<std::string>& argv, const std::str
   static const std::string kRunBetweenMarks = script_without_comments();
   std::string script = "set --";
   for (const auto& word : argv) script += " " + in_single_quotes(word);
-  script += std::format("\nOPSHOST_MARK={} OPSHOST_INPUT={}\n", mark, input_size ? std::to_string(*input_size) : "");
+  script += "\nOPSHOST_MARK=" + mark + " OPSHOST_INPUT=" + (input_size ? std::to_string(*input_size) : "") + "\n";
   script += kRunBetweenMarks;
   MarkedCommand command{.argv = {kFirstShell.begin(), kFirstShell.end()}, .env = {}};
   command.argv.insert(command.argv.end(), argv.begin(), argv.end());
   std::string names = "OPSHOST_0";
   std::string values;
   for (auto& part : parts_of(script)) {
-    const auto name = std::format("OPSHOST_{}", command.env.size() + 1);
+    const auto name = "OPSHOST_" + std::to_string(command.env.size() + 1);
     names += " " + name;
     values += "$" + name;
     command.env[name] = std::move(part);
   }
-  command.env["OPSHOST_0"] = std::format(R"({}exec {} -c 'eval "unset {};{}"')", kSaveVariables, kShell, names, values);
+  command.env["OPSHOST_0"] =
+      std::string(kSaveVariables) + "exec " + std::string(kShell) + " -c 'eval \"unset " + names + ";" + values + "\"'";
   return command;
 }
 

@@ -3,7 +3,6 @@
 #include <algorithm>
 #include <array>
 #include <charconv>
-#include <format>
 #include <utility>
 
 #include "bindings/common/end_mark.hpp"
@@ -86,7 +85,7 @@ std::string target_of(const Object& pod, const Command& command, const ProgramOp
   if (mark) {
     const auto marked = place::between_marks(argv, *mark);
     argv = {"env"};
-    for (const auto& [name, value] : marked.env) argv.push_back(std::format("{}={}", name, value));
+    for (const auto& [name, value] : marked.env) argv.push_back(std::string(name).append("=").append(value));
     argv.insert(argv.end(), marked.argv.begin(), marked.argv.end());
   }
   for (const auto& word : argv) target += "&command=" + net::percent_encoded(word);

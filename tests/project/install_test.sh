@@ -27,4 +27,5 @@ holds "nothing else" test "$(find . -mindepth 1 -maxdepth 2 -printf '%P ' | tr '
 OPSHOST=$PWD/bin/opshost run eval '1 + 1'
 exits 0 "the installed one runs"
 prints 2
+same "it needs no newer libgcc than Debian 12 has, as std::format would" 0 "$(grep -ac 'GCC_1[3-9]\.' bin/opshost)"
 finish
