@@ -111,7 +111,10 @@ function structure.each_final_pipeline(list, functions, visit)
   local statement = list[#list]
   if not statement or statement.is_background then return end
   local pipeline = statement[#statement]
-  if structure.is_single({ { pipeline } }, functions) then return visit(pipeline) end
+  if structure.is_single({ { pipeline } }, functions) then
+    visit(pipeline)
+    return
+  end
   local command = pipeline[1]
   local has_branches = command.kind == "if" or command.kind == "group" or command.kind == "case"
   if #pipeline > 1 or pipeline.is_negated or not has_branches or command.falls_through then return end
