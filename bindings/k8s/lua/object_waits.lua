@@ -12,6 +12,7 @@ local node_status = native.internal("k8s/node_status")
 local objects = native.internal("k8s/objects")
 local pod_status = native.internal("k8s/pods/pod_status")
 local requests = native.internal("k8s/connection/requests")
+local shapes = native.internal("shapes")
 local waiting = native.internal("waiting")
 local waits = native.internal("k8s/waits")
 local watch = native.internal("k8s/watch")
@@ -28,6 +29,8 @@ module.record("WatchOptions", "Options for watching objects", {
   { "fields", "string", "field selector: \"metadata.name=web\"; the server supports only a few fields" },
   { "timeout", "duration", "how long to wait for the next event; by default forever, but 60s in a procedure" },
 })
+
+local EVENT = shapes.new("WatchEvent", { "type", "object" })
 
 module.method("Cluster", { "watch",
   params = { { "kind", "string", "\"deployment\", \"deploy\" or \"widgets.example.com\"" },
@@ -46,7 +49,7 @@ module.method("Cluster", { "watch",
     local function next_event()
       while true do
         local event = reader:next()
-        if event.type ~= "listed" then return event end
+        if event.type ~= "listed" then return shapes.set(event, EVENT) end
       end
     end
     return function()

@@ -9,6 +9,7 @@ local module = native.internal("k8s/records")
 local past_time = native.internal("k8s/past_time")
 local preview = native.internal("k8s/changes/preview")
 local requests = native.internal("k8s/connection/requests")
+local shapes = native.internal("shapes")
 local waiting = native.internal("waiting")
 
 local raw_pcall, raw_error = native.pcall, error
@@ -93,6 +94,9 @@ module.method("Pod", { "evict",
 
 -- Logs ----------------------------------------------------------------------------------------------------------------
 
+--- Only the lines of a workload have `pod`.
+local LINE = shapes.new("LogLine", { "text", "time", "pod" })
+
 module.record("LogOptions", "Options for reading logs", {
   { "container", "string", "default: the only one, or the one that the pod names as its default" },
   { "previous", "boolean", "true: read the log of the container before its last restart; if the node has deleted"
@@ -108,7 +112,7 @@ local PAUSE = 0.5
 --- "2026-03-01T05:02:11.123456789Z text"
 local function line_of(line)
   local time, text = line:match("^(%d%d%d%d%-%d%d%-%d%dT%S+) (.*)$")
-  return { time = time, text = text or line }
+  return shapes.set({ time = time, text = text or line }, LINE)
 end
 
 -- What a node says instead of a log that is gone, or behind its last line. The answer is a success nevertheless, but

@@ -71,6 +71,8 @@ test("logs and watches miss nothing, or fail", "seq 1 20000", function(pod, link
   local event = events()
   if event.type == "gap" then event = events() end
   t.equal({ event.type, event.object.metadata.labels.seen }, { "modified", "yes" })
+  t.raises("usage.unknown_name", function() return event.kind end)
+  t.raises("usage.unknown_name", function() return pod:logs { tail = 1 }().message end)
 end)
 
 -- The API server ends these streams cleanly when its connection to the node ends.
