@@ -15,7 +15,6 @@ option(OPSHOST_WERROR "Treat warnings of our own code as errors" OFF)
 option(OPSHOST_UNITY "Compile several files as one: a third of the time, but each edit costs more" ON)
 option(OPSHOST_PCH "Precompile the standard library's and Asio's headers" ON)
 set(OPSHOST_TEST_BINARY "" CACHE FILEPATH "An opshost built elsewhere: the Lua, command-line and example suites test that one")
-set(OPSHOST_SANITIZED_BUILD "" CACHE PATH "A build with AddressSanitizer, with which the tests of C++ code are repeated")
 option(OPSHOST_CHECK_POINTERS "UBSan also checks pointers: null, alignment, size, type" OFF)
 set(OPSHOST_SANITIZE "" CACHE STRING "What -fsanitize= gets: address,undefined or thread; empty for none")
 

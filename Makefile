@@ -6,7 +6,9 @@
 #   make test       for any user, in minutes: something of every component and library
 #   make test-all   for any user: also the other tests that need no real server, except the long ones
 #   make test-lab   as root: the main tests of each binding and library with real servers
-#   make test-long  as root: the rest, with sanitizers, whole sites and other versions; SHARD=2 runs the second shard
+#   make test-release  as root, before a release: the long tests most likely to find a fault, and AddressSanitizer
+#   make test-long  as root: all long tests, area by area (tests/areas); AREA=hotdb runs one, SHARD=2/8 every eighth
+#   make test-changed  as root: the areas that the changes touch, since the upstream branch or SINCE=COMMIT
 #   make lint       all linters; clang-tidy reads only changed files, flake8 and the Lua type check only new ones
 #   make ci-full    all that, and clang with ThreadSanitizer, clang-tidy, fuzzing, the static build, whole matrices
 #   make format     formats the C++ files with clang-format-22
@@ -18,6 +20,7 @@
 #   make demo       as root: a site of real servers on this machine, one host of it stopped and brought back
 # JOB=ssh lets `make bench` run that job alone; docs/reference/performance.md has the others.
 # JOBS=n limits what runs at once (default: one a core). PACKAGES=no installs nothing.
+# CONTINUE=yes leaves out the tests that have passed with the same executable and test files. LIST=yes only lists.
 # CI=true makes a skipped test or check a failure.
 # OPSHOST=FILE lets try, try-mysql and test use that executable, and build nothing.
 # On other systems than Debian 12 and 13, try, try-mysql and test run in a container; without one, root's try, test and
@@ -31,7 +34,8 @@ export JOBS PACKAGES
 PREFIX ?= /usr/local
 ARCH ?= amd64
 
-.PHONY: release try try-mysql install package dev test test-all test-lab test-long ci-full lint format generate bench static demo clean \
+.PHONY: release try try-mysql install package dev test test-all test-lab test-release test-long test-changed ci-full \
+  lint format generate bench static demo clean \
   packages-build packages-test packages-lint packages-bench packages-full packages-package packages-try-mysql \
   packages-mariadb test-package docs packages-docs
 
@@ -98,8 +102,14 @@ test-all: packages-test
 test-lab:
 	tools/test-lab
 
+test-release: packages-full
+	tools/test-release
+
 test-long: packages-full
-	tools/test-long $(SHARD)
+	tools/test-long $(AREA)
+
+test-changed: packages-full
+	tools/test-changed $(SINCE)
 
 ci-full: packages-full
 	tools/ci-full

@@ -1,12 +1,13 @@
-# Creates ctest tests from the files below tests/. A test's name is the path of its file: stdlib.ops.text. Its labels come from
-# its top folder, the lab and the file's name.
-# tests/costs.tsv decides which tier runs a test (TestTiers.cmake); `make ci-full` runs all of them.
-# "sanitized": NAME.asan repeats a test with the programs of OPSHOST_SANITIZED_BUILD, so that both builds share labs.
+# Creates ctest tests from the files below tests/. A test's name is the path of its file: stdlib.ops.text. Its labels are its
+# top folder, its tier and area (TestTiers.cmake), and these:
+# "sanitized": the preset test-sanitizer runs it with AddressSanitizer.
+# "long": it is in no preset of a whole build, such as tsan. Only the release build runs it.
 # Labels by lab: "servers": runs in a lab. "site" and the site's name: the lab has a whole site; never under ThreadSanitizer.
 # "version": repeated with another version of the servers.
 # Words in the file's name: "spin": spins in Lua on purpose; not under ThreadSanitizer, which delays the interrupting
 # signal. "descriptors": uses up all file descriptors; not under UBSan, which needs one for its checks.
-# "long": never in CI, and only in the release build. "alone": takes the whole machine, so nothing runs beside it.
+# "stored" or "released": the label "stored", for what users have from earlier releases; `make test-release` runs it.
+# "alone": takes the whole machine, so nothing runs beside it.
 set(OPSHOST_IN_TEMP_DIR "${CMAKE_SOURCE_DIR}/tests/support/in_temp_dir")
 
 # The label "root": the test has cases that only root can run, so CI repeats it as root. Such a test checks who runs it, or
@@ -17,6 +18,7 @@ set(OPSHOST_CHECK_FOR_ROOT "EUID|is_root\\(\\)|ensure/(files|tree)\\.sh")
 # and starts a host with 16 containers). Sanitizers, slower machines and other load multiply that.
 set(OPSHOST_TEST_TIMEOUT 600)
 set(OPSHOST_LONG_TEST_TIMEOUT 1200)
+set(OPSHOST_LONG_FILE "_(long|full)_test\\.[a-z]+$")
 
 if(OPSHOST_TEST_BINARY)
   set(OPSHOST_TESTED "${OPSHOST_TEST_BINARY}")
@@ -24,14 +26,9 @@ elseif(TARGET opshost)
   set(OPSHOST_TESTED "$<TARGET_FILE:opshost>")
 endif()
 
-# Whether a file's test is repeated with AddressSanitizer. It finds errors of C++ code. So these are the tests
-# of the host and the bindings that are written in C++ or Lua. Repetitions with other versions of the servers run optimised.
-function(opshost_is_sanitized out file)
-  file(RELATIVE_PATH path "${CMAKE_SOURCE_DIR}/tests" "${file}")
-  set(${out} FALSE PARENT_SCOPE)
-  if(OPSHOST_SANITIZED_BUILD AND path MATCHES "^(host|bindings)/.*\\.(cpp|lua)$" AND NOT path MATCHES "(long|descriptors)[^/]*$")
-    set(${out} TRUE PARENT_SCOPE)
-  endif()
+function(opshost_set_tier names tier)
+  set_property(TEST ${names} APPEND PROPERTY LABELS tier-${tier})
+  set_property(GLOBAL APPEND PROPERTY opshost_tests_with_tiers ${names})
 endfunction()
 
 # `names`: the file's test, and its repetitions with other versions of the servers.
@@ -45,6 +42,9 @@ function(opshost_label_tests names label file)
   if(stem MATCHES descriptors)
     list(APPEND labels descriptors)
   endif()
+  if(stem MATCHES "^(stored|released)_")
+    list(APPEND labels stored)
+  endif()
   # The tests of make try check for root only to become an ordinary user.
   if(IS_ABSOLUTE "${file}" AND NOT stem MATCHES "^try_")
     file(STRINGS "${file}" checks_for_root LIMIT_COUNT 1 REGEX "${OPSHOST_CHECK_FOR_ROOT}")
@@ -52,7 +52,7 @@ function(opshost_label_tests names label file)
       list(APPEND labels root)
     endif()
   endif()
-  if(stem MATCHES long)
+  if(stem MATCHES "${OPSHOST_LONG_FILE}")
     list(APPEND labels long)
     set(timeout ${OPSHOST_LONG_TEST_TIMEOUT})
   endif()
@@ -76,13 +76,13 @@ endfunction()
 # tests/support/in_lab. Groups with the longest queues have two labs, because ctest would wait for that one queue in the end.
 #
 # Each further line defines a lab with another version of the same servers, in which the tests run again as NAME.GROUP:
-# "mysql9". These are long tests. A test with "opshost: one version" in its first lines runs only in the first lab.
+# "mysql9". These have the tier "long"; a tier after the groups ("mysql84  # release") is that of the main tests there.
+# A test with "opshost: any version" in its first lines does not depend on the version, so only `make ci-full` repeats it.
+# A test with "opshost: one version" runs only in the first lab.
 set(OPSHOST_IN_LAB "${CMAKE_SOURCE_DIR}/tests/support/in_lab")
 # The first use of a lab on a machine also creates its images.
 set(OPSHOST_LAB_TIMEOUT 1800)
 set(OPSHOST_GROUPS_WITH_TWO_LABS net-ssh docker-net-ssh hotdb)
-# Labs that only long tests use. Without that label each build of `make ci-full` would start them for nothing.
-set(OPSHOST_LONG_LABS lab.ark-ark-mysql57 lab.tianqing-tianqing-databases lab.bare lab.haproxy lab.haproxy84)
 
 # The lines of lab_groups for a test file, as a list; empty: none.
 file(GLOB_RECURSE OPSHOST_LAB_GROUPS_FILES CONFIGURE_DEPENDS "${CMAKE_SOURCE_DIR}/tests/lab_groups")
@@ -118,25 +118,33 @@ function(opshost_lab_fixture lab which kind)
   add_test(NAME ${lab}.down COMMAND "${OPSHOST_IN_LAB}" --end ${which})
   set_tests_properties(${lab}.up PROPERTIES FIXTURES_SETUP ${lab})
   set_tests_properties(${lab}.down PROPERTIES FIXTURES_CLEANUP ${lab})
-  set_tests_properties(${lab}.up ${lab}.down PROPERTIES LABELS "lab${kind}" TIMEOUT ${OPSHOST_LAB_TIMEOUT}
+  set_tests_properties(${lab}.up ${lab}.down PROPERTIES LABELS fixture TIMEOUT ${OPSHOST_LAB_TIMEOUT}
     SKIP_RETURN_CODE 77)
-  if(lab IN_LIST OPSHOST_LONG_LABS)
-    set_property(TEST ${lab}.up ${lab}.down APPEND PROPERTY LABELS long)
-  endif()
   # One after the other: machines that all boot at once with two cores reach the lab's limit for a start.
   if("site" IN_LIST kind)
     set_tests_properties(${lab}.up PROPERTIES RESOURCE_LOCK site.up)
+    set_property(GLOBAL APPEND PROPERTY opshost_starts_of_sites ${lab}.up)
+  else()
+    set_property(GLOBAL APPEND PROPERTY opshost_ends_of_other_labs ${lab}.down)
   endif()
-  # ctest starts all labs before their tests, and a Kubernetes computes even while nobody uses it. So one ends before the
-  # next one starts.
-  if(lab MATCHES k8s)
-    get_property(earlier GLOBAL PROPERTY opshost_ends_of_clusters)
-    set_property(TEST ${lab}.up APPEND PROPERTY DEPENDS ${earlier})
-    set_property(GLOBAL APPEND PROPERTY opshost_ends_of_clusters ${lab}.down)
-  endif()
+  # ctest starts all labs before their tests and ends them last, and these servers compute even while nobody uses them. So of
+  # the labs with the same kind of server, one ends before the next one starts. Two labs with the same groups run together.
+  string(REGEX REPLACE "shop|website" nodes servers ${lab})
+  foreach(server IN ITEMS k8s nodes "docker[0-9]*" "zk[0-9]*")
+    if(servers MATCHES "${server}")
+      set(queue opshost_ends_of_${CMAKE_MATCH_0})
+      if(lab MATCHES "\\.2$")
+        string(APPEND queue .2)
+      endif()
+      get_property(earlier GLOBAL PROPERTY ${queue})
+      set_property(TEST ${lab}.up APPEND PROPERTY DEPENDS ${earlier})
+      set_property(GLOBAL APPEND PROPERTY ${queue} ${lab}.down)
+      break()
+    endif()
+  endforeach()
 endfunction()
 
-# Adds a test in a lab with these groups. `kind`: further labels of both.
+# Adds a test in a lab with these groups. `kind`: its further labels.
 function(opshost_add_lab_test name groups kind)
   string(REPLACE ";" "-" joined "${groups}")
   set(lab lab.${joined})
@@ -195,21 +203,30 @@ function(opshost_add_test out file)
   list(POP_FRONT lines first)
   separate_arguments(groups UNIX_COMMAND "${first}")
   opshost_add_parts(names ${name} "${file}" "${groups}" ${ARGN})
-  opshost_is_sanitized(sanitized "${file}")
-  if(sanitized)
-    string(REGEX REPLACE "\\$<TARGET_FILE:([a-z_]+)>" "${OPSHOST_SANITIZED_BUILD}/\\1" command "${ARGN}")
-    opshost_add_single_test(${name}.asan "${groups}" ${command})
-    set_property(TEST ${name}.asan APPEND PROPERTY LABELS sanitized long)
-    list(APPEND names ${name}.asan)
+  opshost_tier(tier "${file}" "${groups}")
+  opshost_set_tier("${names}" ${tier})
+  # AddressSanitizer finds errors of C++ code. So it runs the tests of the host and the bindings that are written in C++ or Lua.
+  if(file MATCHES "${OPSHOST_LONG_FILE}|descriptors[^/]*$")
+    set(lines "")
+  elseif(name MATCHES "^(host|bindings)\\." AND file MATCHES "\\.(cpp|lua)$")
+    set_property(TEST ${names} APPEND PROPERTY LABELS sanitized)
   endif()
-  file(STRINGS "${file}" one_version LIMIT_COUNT 3 REGEX "opshost: one version")
-  if(one_version OR file MATCHES "(long|descriptors)[^/]*$")
+  file(STRINGS "${file}" versions LIMIT_COUNT 1 REGEX "opshost: (one|any) version")
+  if(versions MATCHES "one version")
     set(lines "")
   endif()
   foreach(line IN LISTS lines)
-    separate_arguments(groups UNIX_COMMAND "${line}")
+    string(REGEX MATCH "^([^#]*)#? *(.*)$" _ "${line}")
+    set(tier_of_version ${CMAKE_MATCH_2})
+    separate_arguments(groups UNIX_COMMAND "${CMAKE_MATCH_1}")
+    if(versions)
+      set(tier_of_version full)
+    elseif(NOT tier_of_version OR NOT tier STREQUAL lab)
+      set(tier_of_version long)
+    endif()
     string(REPLACE ";" "-" joined "${groups}")
     opshost_add_lab_test(${name}.${joined} "${groups}" ";version;long" ${ARGN})
+    opshost_set_tier(${name}.${joined} ${tier_of_version})
     list(APPEND names ${name}.${joined})
   endforeach()
   string(REGEX MATCH "^[^.]+" top_folder "${name}")
@@ -245,14 +262,16 @@ function(opshost_cpp_tests suite)
 endfunction()
 
 # Expensive tests that can try a sample of their cases. They do so with OPSHOST_TEST_SAMPLE=yes, as CI runs them.
-# The long test NAME.exhaustive tries all cases. Crash and failure tests have a sample by themselves (test/points.lua).
+# The long test NAME.exhaustive tries all cases. Crash and failure tests have a sample by themselves (test/points.lua):
+# of 16 or more points, every fifth.
 set(OPSHOST_SAMPLED_TESTS
-  bindings.data.differential cli.plan.page_order cli.procedure.kill cli.test.upgrade_steps examples.canary_test
-  examples.compose_test examples.deploy_release_test examples.mysql_switchover_test examples.node_maintenance_test
-  examples.password_test examples.patch_test examples.rolling_restart_test examples.tianqing_upgrade_test
-  examples.upgrade_test examples.zookeeper_restart_test products.mysql_ha.maintenance products.mysql_ha.roles
-  products.mysql_ha.states.all_states products.zookeeper.upgrade stdlib.ops.ensure.handler stdlib.own_steps.sample
-  stdlib.property.incidents stdlib.property.procedures stdlib.property.rollouts)
+  bindings.data.differential_slow cli.plan.page_order_slow cli.procedure.kill cli.test.upgrade_steps_slow
+  examples.canary_test examples.compose_test examples.deploy_release_test examples.mysql_switchover_test
+  examples.node_maintenance_test examples.password_test examples.patch_test examples.rolling_restart_test
+  examples.tianqing_upgrade_test examples.upgrade_test examples.zookeeper_restart_test
+  products.mysql_ha.maintenance_slow products.mysql_ha.roles_slow products.mysql_ha.states.all_states_slow
+  products.zookeeper.upgrade_slow stdlib.ops.ensure.handler_slow stdlib.own_steps.sample_slow
+  stdlib.property.incidents_slow stdlib.property.procedures stdlib.property.rollouts_slow)
 
 # If the test `name` is one of those, this makes it a sample, and adds its exhaustive form. The rest is its command.
 function(opshost_sample_test name)
@@ -261,7 +280,9 @@ function(opshost_sample_test name)
   endif()
   add_test(NAME ${name}.exhaustive COMMAND "${OPSHOST_IN_TEMP_DIR}" ${ARGN})
   get_test_property(${name} LABELS labels)
+  list(FILTER labels EXCLUDE REGEX "^(tier-.*|sanitized)$")
   set_tests_properties(${name}.exhaustive PROPERTIES LABELS "${labels};long;exhaustive" TIMEOUT ${OPSHOST_LONG_TEST_TIMEOUT})
+  opshost_set_tier(${name}.exhaustive long)
   get_test_property(${name} ENVIRONMENT environment)
   if(environment)
     set_tests_properties(${name}.exhaustive PROPERTIES ENVIRONMENT "${environment}")
@@ -278,7 +299,7 @@ function(opshost_lua_tests)
   foreach(file IN LISTS tests)
     # For what hangs, below ctest's own limits.
     set(timeout 5m)
-    if(file MATCHES "_long_test\\.lua$")
+    if(file MATCHES "${OPSHOST_LONG_FILE}")
       set(timeout 15m)
     endif()
     set(command "${OPSHOST_TESTED}" test --real --timeout ${timeout} --scripts "${CMAKE_SOURCE_DIR}/tests" "${file}")
@@ -300,7 +321,8 @@ function(opshost_lua_tests)
   endforeach()
 endfunction()
 
-# tests/**/*_test.sh: tests that run opshost as a user does. OPSHOST is the binary, OPSHOST_SOURCE the project's root.
+# tests/**/*_test.sh: tests that run opshost as a user does. OPSHOST is the binary, OPSHOST_SOURCE the project's root,
+# and OPSHOST_CMAKE the CMake of this build.
 # Those in tests/static try the static file in other root file systems, and its packages.
 function(opshost_shell_tests)
   file(GLOB_RECURSE tests RELATIVE "${CMAKE_SOURCE_DIR}" CONFIGURE_DEPENDS "${CMAKE_SOURCE_DIR}/tests/*_test.sh")
@@ -314,7 +336,7 @@ function(opshost_shell_tests)
   foreach(file IN LISTS tests)
     opshost_add_test(names "${file}" bash "${file}")
     set_tests_properties(${names} PROPERTIES
-      ENVIRONMENT "OPSHOST=${OPSHOST_TESTED};OPSHOST_SOURCE=${CMAKE_SOURCE_DIR}")
+      ENVIRONMENT "OPSHOST=${OPSHOST_TESTED};OPSHOST_SOURCE=${CMAKE_SOURCE_DIR};OPSHOST_CMAKE=${CMAKE_COMMAND}")
     list(GET names 0 name)
     opshost_sample_test(${name} bash "${file}")
   endforeach()
@@ -330,6 +352,8 @@ function(opshost_example_tests)
     get_filename_component(stem "${file}" NAME_WE)
     add_test(NAME examples.${stem} COMMAND "${OPSHOST_IN_TEMP_DIR}" "${OPSHOST_TESTED}" test "${file}")
     opshost_label_tests(examples.${stem} examples "${file}")
+    opshost_tier(tier "${file}" "")
+    opshost_set_tier(examples.${stem} ${tier})
     opshost_sample_test(examples.${stem} "${OPSHOST_TESTED}" test "${file}")
   endforeach()
 endfunction()
@@ -369,6 +393,7 @@ function(opshost_lab_tests)
     add_test(NAME lab.itself.${stem} COMMAND "${CMAKE_SOURCE_DIR}/tests/lab/tests/run" ${file})
     opshost_label_tests(lab.itself.${stem} itself "${file}")
     set_property(TEST lab.itself.${stem} APPEND PROPERTY LABELS long)
+    opshost_set_tier(lab.itself.${stem} long)
     # Only one at a time, and not while a site starts: other labs start too slowly beside them.
     set_tests_properties(lab.itself.${stem} PROPERTIES TIMEOUT ${OPSHOST_LAB_TIMEOUT}
       RESOURCE_LOCK "lab.itself;site.up")

@@ -6,23 +6,23 @@ on:
 permissions:
   contents: read
 jobs:
-  shards:
+  areas:
     runs-on: ubuntu-24.04
     timeout-minutes: 5
     outputs:
-      numbers: ${{ steps.list.outputs.numbers }}
+      shards: ${{ steps.list.outputs.shards }}
     steps:
       - uses: actions/checkout@v4
       - id: list
-        run: echo "numbers=[$(cut -f 2 tests/costs.tsv | sed -n 's/^shard-//p' | sort -nu | paste -sd ,)]" >>"$GITHUB_OUTPUT"
+        run: echo "shards=[$(seq -s , "$(grep -vc '^#' tests/areas)")]" >>"$GITHUB_OUTPUT"
   long-tests:
-    needs: shards
+    needs: areas
     runs-on: ubuntu-24.04
-    timeout-minutes: 90 # a shard has 30, after the packages, the build and the images of the lab
+    timeout-minutes: 90 # a shard is one area, which has 45, after the packages, the build and the images of the lab
     strategy:
       fail-fast: false
       matrix:
-        shard: ${{ fromJSON(needs.shards.outputs.numbers) }}
+        shard: ${{ fromJSON(needs.areas.outputs.shards) }}
     container:
       image: debian:12
       options: --privileged --cgroupns=host --init # the lab creates namespaces and cgroups

@@ -5,6 +5,24 @@ on:
 permissions:
   contents: read
 jobs:
+  tests:
+    runs-on: ubuntu-24.04
+    timeout-minutes: 180 # the tests have 120, after the packages, the builds and the images of the lab
+    container:
+      image: debian:12
+      options: --privileged --cgroupns=host --init # the lab creates namespaces and cgroups
+    steps:
+      - run: apt-get -q update && apt-get -q -y install --no-remove --no-install-recommends ca-certificates git make
+      - uses: actions/checkout@v4
+        with:
+          fetch-depth: 0 # some tests run the scripts of released commits
+      - run: git config --global safe.directory "$PWD"
+      - uses: mamba-org/setup-micromamba@v2 # for GCC, CMake, test servers and the Lua language server
+        with:
+          init-shell: none
+          micromamba-binary-path: /usr/local/bin/micromamba
+      - run: tools/install-toolchain
+      - run: make test-release CI=true
   packages:
     runs-on: ubuntu-24.04
     timeout-minutes: 180
@@ -36,7 +54,7 @@ jobs:
           if-no-files-found: error
   # The only job that may write to the repository. It runs no code of the project.
   release:
-    needs: packages
+    needs: [tests, packages]
     runs-on: ubuntu-24.04
     timeout-minutes: 10
     permissions:

@@ -1,6 +1,7 @@
 #!/usr/bin/env bash
 # What the manual of the last release showed is there in this opshost, and takes and gives what it did:
 # new names pass, one that is missing or has become another kind of thing fails.
+# opshost: not portable
 set -euo pipefail
 source "$OPSHOST_SOURCE/tests/support/cli.sh"
 

@@ -6,7 +6,7 @@ source "$OPSHOST_SOURCE/tests/support/cli.sh"
 readonly RELEASE=852ebf27
 git -C "$OPSHOST_SOURCE" cat-file -e $RELEASE 2>/dev/null || { echo "the history of the repository is missing" && exit 77; }
 
-# The files as that release exported them. stored_data_test.sh has some that it really wrote.
+# The files as that release exported them. stored_data_slow_test.sh has some that it really wrote.
 git -C "$OPSHOST_SOURCE" archive $RELEASE scripts | tar -x
 find scripts -type f \( ! -name '*.lua' -o -name library.lua \) -delete
 for directory in scripts/*/internal; do

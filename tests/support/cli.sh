@@ -88,7 +88,7 @@ exits() {
   printf 'ok      %s\n' "$what"
 }
 
-# Without the warning about the unfinished runs that a test's earlier cases have left; locked_test.sh tests for it.
+# Without the warning about the unfinished runs that a test's earlier cases have left; locked_slow_test.sh tests for it.
 seen_stderr() {
   sed -E '/ other runs are not finished: /d
     s/^[0-9]{2}:[0-9]{2}:[0-9]{2} /HH:MM:SS /' "$TMPDIR/stderr"

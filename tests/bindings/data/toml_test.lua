@@ -1,4 +1,4 @@
--- TOML. differential_test.sh compares many more texts with Python's tomllib.
+-- TOML. differential_slow_test.sh compares many more texts with Python's tomllib.
 local data, ops = require "data", require "ops"
 local t = require "testing"
 local test = t.test

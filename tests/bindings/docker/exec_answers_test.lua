@@ -1,5 +1,6 @@
 -- Programs in containers, and engines that answer what none should, or complain.
 -- opshost: one version
+-- opshost: not portable
 local fake = require "bindings.docker.fake_engine"
 local t = require "testing"
 local test = t.test

@@ -1,4 +1,5 @@
 -- Redirects of changes, and cookies.
+-- opshost: not portable
 local data = require "data"
 local http = require "http"
 local machine = require "local"

@@ -1,4 +1,5 @@
 -- `k8s`: what is sent again, as kubectl does it.
+-- opshost: not portable
 local fake = require "bindings.k8s.fake_cluster"
 local k8s = require "k8s"
 local t = require "testing"

@@ -1,4 +1,5 @@
 -- `k8s`: kubeconfigs as providers and recipes write them, and clusters behind one gateway.
+-- opshost: not portable
 local data = require "data"
 local fake = require "bindings.k8s.fake_cluster"
 local k8s = require "k8s"

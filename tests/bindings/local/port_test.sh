@@ -1,5 +1,6 @@
 #!/usr/bin/env bash
 # local.port_answers: whether something listens, on ports of a program of this test.
+# opshost: not portable
 set -euo pipefail
 source "$OPSHOST_SOURCE/tests/support/cli.sh"
 

@@ -1,5 +1,6 @@
 #!/usr/bin/env bash
 # The door: a first procedure, the manual page, and the right word for habits of other tools.
+# opshost: not portable
 # shellcheck disable=SC2016  # the backticks of messages
 set -euo pipefail
 source "$OPSHOST_SOURCE/tests/support/cli.sh"

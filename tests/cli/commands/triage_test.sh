@@ -1,5 +1,6 @@
 #!/usr/bin/env bash
 # `opshost triage` is `opshost run triage.site`, with the options of both in any order.
+# opshost: not portable
 set -euo pipefail
 source "$OPSHOST_SOURCE/tests/support/cli.sh"
 export OPSHOST_STATE=$PWD/state

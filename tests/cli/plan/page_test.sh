@@ -1,5 +1,6 @@
 #!/usr/bin/env bash
 # The page of a plan, which a person signs: on a terminal, and anywhere with --page.
+# opshost: not portable
 # shellcheck disable=SC2016  # for Lua
 set -euo pipefail
 source "$OPSHOST_SOURCE/tests/support/cli.sh"

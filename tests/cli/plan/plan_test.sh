@@ -1,5 +1,6 @@
 #!/usr/bin/env bash
 # opshost plan of plain scripts: it shows each change, makes none, and its exit code says whether there are any.
+# opshost: not portable
 set -euo pipefail
 source "$OPSHOST_SOURCE/tests/support/cli.sh"
 

@@ -1,5 +1,6 @@
 #!/usr/bin/env bash
 # A saved plan is reviewed from the file alone, and runs without further words in any checkout with the same files.
+# opshost: not portable
 # shellcheck disable=SC2016  # for Markdown
 set -euo pipefail
 source "$OPSHOST_SOURCE/tests/support/cli.sh"

@@ -1,5 +1,6 @@
 #!/usr/bin/env bash
 # What a person does in a run's name is done: the run is unfinished, later runs see it, nobody is asked to do it twice.
+# opshost: not portable
 # shellcheck disable=SC2016  # the backquotes are part of what opshost says
 set -euo pipefail
 source "$OPSHOST_SOURCE/tests/support/cli.sh"

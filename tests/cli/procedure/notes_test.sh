@@ -1,5 +1,6 @@
 #!/usr/bin/env bash
 # A fact of the script may have the path of any note of the engine: both keep their values, and nothing else changes.
+# opshost: not portable
 set -euo pipefail
 source "$OPSHOST_SOURCE/tests/support/cli.sh"
 source "$OPSHOST_SOURCE/tests/support/procedure.sh"

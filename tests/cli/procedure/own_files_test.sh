@@ -1,5 +1,6 @@
 #!/usr/bin/env bash
 # A resume, a clean-up and a rollback use the run's own script folders and options, from any directory, or they refuse.
+# opshost: not portable
 set -euo pipefail
 source "$OPSHOST_SOURCE/tests/support/cli.sh"
 source "$OPSHOST_SOURCE/tests/support/procedure.sh"

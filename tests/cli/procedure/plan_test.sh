@@ -1,5 +1,6 @@
 #!/usr/bin/env bash
 # What a plan of a procedure says of answers that a planned change may alter; and that an exact one is what the run sends.
+# opshost: not portable
 # shellcheck disable=SC2016  # for shells of the runs
 set -euo pipefail
 source "$OPSHOST_SOURCE/tests/support/cli.sh"

@@ -1,5 +1,6 @@
 #!/usr/bin/env bash
 # The report of a run that failed names what failed, and nothing that only failed on the way; and what `describe` finds.
+# opshost: not portable
 # shellcheck disable=SC2016  # for the shells that the runs begin
 set -euo pipefail
 source "$OPSHOST_SOURCE/tests/support/cli.sh"

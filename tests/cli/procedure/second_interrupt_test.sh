@@ -1,5 +1,6 @@
 #!/usr/bin/env bash
 # A second interrupt while a rollback plans its undos: the report and the journal have the same end.
+# opshost: not portable
 set -euo pipefail
 source "$OPSHOST_SOURCE/tests/support/cli.sh"
 export OPSHOST_STATE=$PWD/state

@@ -1,5 +1,6 @@
 #!/usr/bin/env bash
 # A pasted short command of several lines runs as a whole.
+# opshost: not portable
 set -euo pipefail
 source "$OPSHOST_SOURCE/tests/support/cli.sh"
 source "$OPSHOST_SOURCE/tests/support/screen.sh"

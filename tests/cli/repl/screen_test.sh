@@ -1,5 +1,6 @@
 #!/usr/bin/env bash
 # The prompt as a person sees it: whole screens, wide and narrow, while typing, pasting and resizing.
+# opshost: not portable
 set -euo pipefail
 source "$OPSHOST_SOURCE/tests/support/cli.sh"
 source "$OPSHOST_SOURCE/tests/support/screen.sh"

@@ -1,4 +1,4 @@
-"""See shell_mode_test.sh."""
+"""See shell_mode_slow_test.sh."""
 import os
 import re
 import signal

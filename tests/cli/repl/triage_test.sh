@@ -1,5 +1,6 @@
 #!/usr/bin/env bash
 # The arguments of :triage: options, the name of a cluster, and mistakes.
+# opshost: not portable
 set -euo pipefail
 source "$OPSHOST_SOURCE/tests/support/cli.sh"
 source "$OPSHOST_SOURCE/tests/support/screen.sh"

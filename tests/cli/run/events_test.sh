@@ -1,5 +1,6 @@
 #!/usr/bin/env bash
 # --events writes what `opshost help runs` says: each line names the run.
+# opshost: not portable
 set -euo pipefail
 source "$OPSHOST_SOURCE/tests/support/cli.sh"
 source "$OPSHOST_SOURCE/tests/support/procedure.sh"

@@ -1,5 +1,6 @@
 #!/usr/bin/env bash
 # The process ends with its own exit code while a stopped call still works in a library.
+# opshost: not portable
 set -euo pipefail
 source "$OPSHOST_SOURCE/tests/support/cli.sh"
 

@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# -i ansible.cfg: settings, logins, vaults, and what cannot be followed. ansible_layouts_test.sh compares with Ansible.
+# -i ansible.cfg: settings, logins, vaults, and what cannot be followed. ansible_layouts_slow_test.sh compares with Ansible.
 set -euo pipefail
 source "$OPSHOST_SOURCE/tests/support/cli.sh"
 source "$OPSHOST_SOURCE/tests/support/procedure.sh"

@@ -1,5 +1,5 @@
 -- Tests the first four examples of docs/guides/customising.md on the recordings of the libraries.
--- guide_test.sh runs it.
+-- guide_slow_test.sh runs it.
 local t = require "ops.test"
 
 local STOP = { "ark.maintenance.stop", target = "ark1", writable_side = "outage" }

@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # The settings, hooks and copy in docs/guides/customising.md have at most ten lines, and pass `check` and `test` after the
-# library has changed. guide_test.sh has the page's first four examples.
+# library has changed. guide_slow_test.sh has the page's first four examples.
 set -euo pipefail
 source "$OPSHOST_SOURCE/tests/support/cli.sh"
 source "$OPSHOST_SOURCE/tests/support/guide_example.sh"

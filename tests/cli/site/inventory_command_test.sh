@@ -1,5 +1,6 @@
 #!/usr/bin/env bash
 # `opshost inventory`: the settings of each host with their sources, and its variables without secrets.
+# opshost: not portable
 # shellcheck disable=SC2016  # Ansible's and ssh's own syntax
 set -euo pipefail
 source "$OPSHOST_SOURCE/tests/support/cli.sh"

@@ -1,5 +1,6 @@
 #!/usr/bin/env bash
 # `on_start` and `on_finish` of site.lua hear of every outcome, and change none.
+# opshost: not portable
 set -euo pipefail
 source "$OPSHOST_SOURCE/tests/support/cli.sh"
 source "$OPSHOST_SOURCE/tests/cli/site/helpers.sh"

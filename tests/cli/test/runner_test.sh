@@ -1,5 +1,6 @@
 #!/usr/bin/env bash
 # opshost test: finding tests, exit codes, TAP, JUnit and LCOV; and the two walls between tests and real servers.
+# opshost: not portable
 # shellcheck disable=SC2016  # the backticks of messages
 set -euo pipefail
 source "$OPSHOST_SOURCE/tests/support/cli.sh"

@@ -1,4 +1,5 @@
 -- A survey of a site that is made up: what no real site shows on demand.
+-- opshost: not portable
 local fake = require "bindings.docker.fake_engine"
 local machine = require "local"
 local survey = require "ark.lib.survey"

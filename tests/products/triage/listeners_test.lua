@@ -1,4 +1,5 @@
 -- The listening sockets of a host, with their processes.
+-- opshost: not portable
 local list, machine, t = require "ops.list", require "local", require "testing"
 local hosts, listeners = require "triage.lib.hosts", require "triage.lib.host.listeners"
 local reports, survey = require "triage.lib.report", require "triage.lib.survey"

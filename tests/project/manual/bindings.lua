@@ -1,6 +1,6 @@
 -- Runs the examples of tools/declarations/usage that need servers. Each stub must be called, and the calls are
 -- checked against the declarations.
--- guides_test.sh has joined the Lua blocks of each page to NAME_guide.lua.
+-- guides_slow_test.sh has joined the Lua blocks of each page to NAME_guide.lua.
 local t = require "ops.test"
 
 local function guide(name, output, prepare)

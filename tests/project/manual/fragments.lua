@@ -1,4 +1,4 @@
--- Runs the fragments of reference pages, which guides_test.sh has put into procedures.
+-- Runs the fragments of reference pages, which guides_slow_test.sh has put into procedures.
 local machine, t = require "local", require "ops.test"
 
 local function deb(name, version)

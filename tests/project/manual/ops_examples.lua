@@ -1,4 +1,4 @@
--- Runs the examples that ops_examples_test.sh has put into mocked/, on one model of a small site.
+-- Runs the examples that ops_examples_slow_test.sh has put into mocked/, on one model of a small site.
 local machine, t = require "local", require "ops.test"
 
 local FAILS = { ["Context:found.lua"] = "procedure.found", ["Context:fail.lua"] = "procedure.failed",

@@ -1,3 +1,4 @@
+-- opshost: not portable
 local machine = require "local"
 local ops = require "ops"
 local text = require "ops.text"

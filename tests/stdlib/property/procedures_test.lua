@@ -1,5 +1,6 @@
 -- Random procedures, planned, run, killed, failed and repaired, resumed and rolled back: property.properties says what
 -- has to hold of each.
+-- opshost: not portable
 local search = require "stdlib.property.search"
 local t = require "testing"
 

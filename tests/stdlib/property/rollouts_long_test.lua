@@ -1,4 +1,4 @@
--- As rollouts_test.lua, with more seeds.
+-- As rollouts_slow_test.lua, with more seeds.
 -- opshost: 4 parts
 local search = require "stdlib.property.rollouts.search"
 local t = require "testing"

@@ -1,4 +1,5 @@
 -- TLS between us and an engine: who is who, and what is wrong with whose certificate.
+-- opshost: any version
 local docker = require "docker"
 local lab = require "bindings.docker.lab.support"
 local machine = require "local"

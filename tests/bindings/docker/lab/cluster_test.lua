@@ -1,4 +1,5 @@
 -- Several engines as one, and containers as operators speak of them.
+-- opshost: any version
 local container = require "ops.container"
 local docker = require "docker"
 local lab = require "bindings.docker.lab.support"

@@ -1,4 +1,5 @@
 -- An engine that misbehaves: silence, death in the middle, answers that are none.
+-- opshost: any version
 local docker = require "docker"
 local lab = require "bindings.docker.lab.support"
 local ops = require "ops"

@@ -1,4 +1,5 @@
 -- The resource limits of a container. They need cgroup controllers.
+-- opshost: any version
 local lab = require "bindings.docker.lab.support"
 local t = require "testing"
 local test = t.test

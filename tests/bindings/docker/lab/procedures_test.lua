@@ -1,4 +1,5 @@
 -- Random procedures over the files and programs of a container; property.properties says what has to hold of each.
+-- opshost: any version
 local lab = require "bindings.docker.lab.support"
 local search = require "stdlib.property.search"
 local t = require "testing"

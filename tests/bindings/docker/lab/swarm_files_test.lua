@@ -1,4 +1,5 @@
 -- Secrets and configs of Swarm: files that a container has and the engine does not see.
+-- opshost: any version
 local lab = require "bindings.docker.lab.support"
 local machine = require "local"
 local ops = require "ops"

@@ -1,4 +1,5 @@
 -- `recreate` with an image that differs from the old one, and with neighbours that were replaced.
+-- opshost: any version
 local differential = require "bindings.docker.lab.differential"
 local lab = require "bindings.docker.lab.support"
 local machine = require "local"

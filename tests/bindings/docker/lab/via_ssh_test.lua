@@ -1,4 +1,5 @@
 -- An engine through an ssh connection: its Unix socket, carried by socat or by the docker command, and its port.
+-- opshost: any version
 local docker = require "docker"
 local lab = require "bindings.docker.lab.support"
 local machine = require "local"

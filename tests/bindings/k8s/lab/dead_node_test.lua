@@ -1,4 +1,5 @@
 -- Changes and waits while a node is dead. The node has no kubelet, and the status that the node controller would write.
+-- opshost: any version
 local data = require "data"
 local ops = require "ops"
 local support = require "bindings.k8s.lab.support"

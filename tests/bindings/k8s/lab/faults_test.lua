@@ -1,4 +1,5 @@
 -- Answers that are lost, cut off, late or refused for a while; credential plugins; webhooks.
+-- opshost: any version
 local k8s = require "k8s"
 local machine = require "local"
 local ops = require "ops"

@@ -1,4 +1,5 @@
 -- The same as kubectl on the same cluster: lists, applies, diffs, drains, rollouts.
+-- opshost: any version
 local data = require "data"
 local machine = require "local"
 local ops = require "ops"

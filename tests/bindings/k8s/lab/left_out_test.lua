@@ -1,4 +1,5 @@
 -- apply removes what a manifest leaves out, also of objects that kubectl or `create` made.
+-- opshost: any version
 local data = require "data"
 local machine = require "local"
 local support = require "bindings.k8s.lab.support"

@@ -1,4 +1,5 @@
 -- Objects that are restored from the output of `kubectl get`.
+-- opshost: any version
 local support = require "bindings.k8s.lab.support"
 local t = require "testing"
 local test = t.test

@@ -1,5 +1,6 @@
 -- Changes of a failed Job, a stuck rollout and an object that is being deleted: each reaches its result, or raises and
 -- loses nothing. dead_node_test.lua has the dead node.
+-- opshost: any version
 local ops = require "ops"
 local support = require "bindings.k8s.lab.support"
 local t = require "testing"

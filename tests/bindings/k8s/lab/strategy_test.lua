@@ -1,4 +1,5 @@
 -- `apply` changes the update strategy, although the server has filled in `rollingUpdate`.
+-- opshost: any version
 local data = require "data"
 local ops = require "ops"
 local support = require "bindings.k8s.lab.support"

@@ -1,4 +1,5 @@
 -- Changes that would lose or split the address are noticed, and those of a cluster are taken back.
+-- opshost: any version
 local lab = require "bindings.keepalived.lab.support"
 local t = require "testing"
 local test = t.test

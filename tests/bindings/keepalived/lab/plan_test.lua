@@ -1,4 +1,5 @@
 -- Plans: every change is listed, none is made, and no password is shown.
+-- opshost: any version
 local lab = require "bindings.keepalived.lab.support"
 local machine = require "local"
 local ops = require "ops"

@@ -1,4 +1,5 @@
 -- Garbage collection around large results.
+-- opshost: any version
 local support = require "bindings.mysql.lab.support"
 local t = require "testing"
 local test = t.test

@@ -1,4 +1,5 @@
 -- Short queries are awaited on the loop, everything else on a blocking thread. Both use the same connections, in turn.
+-- opshost: any version
 local machine = require "local"
 local ops = require "ops"
 local support = require "bindings.mysql.lab.support"

@@ -1,4 +1,5 @@
 -- mysql.restore with `replace`: what is dropped, and the dumps that are refused before anything is dropped.
+-- opshost: any version
 local machine = require "local"
 local mysql = require "mysql"
 local ops = require "ops"

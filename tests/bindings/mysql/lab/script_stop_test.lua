@@ -1,4 +1,5 @@
 -- Scripts that are stopped, lose their connection or have transactions of their own: what stays is told.
+-- opshost: any version
 local machine = require "local"
 local ops = require "ops"
 local support = require "bindings.mysql.lab.support"

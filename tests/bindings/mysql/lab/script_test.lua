@@ -1,4 +1,5 @@
 -- SQL scripts run against MariaDB: up to the first error, and what of it stays.
+-- opshost: any version
 local machine = require "local"
 local mysql = require "mysql"
 local support = require "bindings.mysql.lab.support"

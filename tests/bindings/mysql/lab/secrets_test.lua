@@ -1,4 +1,5 @@
 -- Secrets as the values of statements, also where the server binds none.
+-- opshost: any version
 local ops = require "ops"
 local support = require "bindings.mysql.lab.support"
 local t = require "testing"

@@ -1,4 +1,5 @@
 -- Files of a host as another user than the login.
+-- opshost: any version
 local lab = require "bindings.ssh.lab.support"
 local machine = require "local"
 local ops = require "ops"

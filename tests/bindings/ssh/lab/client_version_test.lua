@@ -1,4 +1,5 @@
 -- The OpenSSH transport with the client of the lab's version: 8.4 in the group ssh8, and else the installed one.
+-- opshost: any version
 local lab = require "bindings.ssh.lab.support"
 local machine = require "local"
 local own = require "bindings.ssh.lab.own_server"

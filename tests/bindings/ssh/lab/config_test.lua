@@ -1,4 +1,5 @@
 -- What ssh_config decides, as ssh itself does with the same file: the way, the login, the keys, whom to trust.
+-- opshost: any version
 local lab = require "bindings.ssh.lab.support"
 local machine = require "local"
 local ops = require "ops"

@@ -1,4 +1,5 @@
 -- SetEnv and SendEnv, compared with ssh.
+-- opshost: any version
 local lab = require "bindings.ssh.lab.support"
 local machine = require "local"
 local own = require "bindings.ssh.lab.own_server"

@@ -1,4 +1,5 @@
 -- The examples in the reference of `ssh`. Their host names are aliases of the lab's servers.
+-- opshost: any version
 local lab = require "bindings.ssh.lab.support"
 local machine = require "local"
 local run_examples = require "bindings.examples"

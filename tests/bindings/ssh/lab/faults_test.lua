@@ -1,4 +1,5 @@
 -- What goes wrong between us and a host, each against a real sshd of the lab.
+-- opshost: any version
 local lab = require "bindings.ssh.lab.support"
 local machine = require "local"
 local ops = require "ops"

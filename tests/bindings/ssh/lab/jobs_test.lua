@@ -1,4 +1,5 @@
 -- Jobs and tracked commands: what the host answers for when nobody was listening.
+-- opshost: any version
 local lab = require "bindings.ssh.lab.support"
 local machine = require "local"
 local ops = require "ops"

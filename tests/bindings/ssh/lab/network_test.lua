@@ -1,4 +1,5 @@
 -- Ports and sockets behind a host, many hosts as one, services.
+-- opshost: any version
 local lab = require "bindings.ssh.lab.support"
 local machine = require "local"
 local ops = require "ops"

@@ -1,4 +1,5 @@
 -- What becomes of a command whose time is over: it is ended with all it started, or the error says what is left.
+-- opshost: any version
 local lab = require "bindings.ssh.lab.support"
 local machine = require "local"
 local ops = require "ops"

@@ -1,4 +1,5 @@
 -- Locks behind a way that breaks: a guard that is not stuck, a place that is named, waits that end in time.
+-- opshost: any version
 local ops = require "ops"
 local support = require "bindings.zk.lab.support"
 local t = require "testing"

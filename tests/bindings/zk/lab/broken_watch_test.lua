@@ -1,4 +1,5 @@
 -- Watches and waits behind a way that breaks: what may have been missed, what is no longer known.
+-- opshost: any version
 local support = require "bindings.zk.lab.support"
 local t = require "testing"
 local test = t.test

@@ -1,4 +1,5 @@
 -- The examples in the reference of `zk`.
+-- opshost: any version
 local support = require "bindings.zk.lab.support"
 local run_examples = require "bindings.examples"
 local t = require "testing"

@@ -1,4 +1,5 @@
 -- Sessions that the servers end: every waiter is told, whatever it waits for.
+-- opshost: any version
 local ops = require "ops"
 local support = require "bindings.zk.lab.support"
 local t = require "testing"

@@ -1,4 +1,5 @@
 -- Servers that die, freeze, are cut off, lose their quorum; sessions that end.
+-- opshost: any version
 local ops = require "ops"
 local support = require "bindings.zk.lab.support"
 local t = require "testing"

@@ -1,4 +1,5 @@
 -- Every change on an ensemble that is broken already: it reaches its result, or raises and loses nothing.
+-- opshost: any version
 local machine = require "local"
 local ops = require "ops"
 local support = require "bindings.zk.lab.support"

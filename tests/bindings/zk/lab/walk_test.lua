@@ -1,4 +1,5 @@
 -- Walks: order, pruning, data, trees that change.
+-- opshost: any version
 local ops = require "ops"
 local support = require "bindings.zk.lab.support"
 local t = require "testing"

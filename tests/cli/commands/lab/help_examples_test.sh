@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # The examples of the topics of `opshost help` that need servers do what their text says. The others are in
-# ../help_examples_test.sh.
+# ../help_examples_slow_test.sh.
 set -euo pipefail
 source "$OPSHOST_SOURCE/tests/support/cli.sh"
 enter_mount_namespace

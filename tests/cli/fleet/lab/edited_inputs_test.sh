@@ -1,5 +1,6 @@
 #!/usr/bin/env bash
 # The coordinator asks about an edited template for all shards, and gives them corrected connection details.
+# opshost: any version
 set -euo pipefail
 source "$OPSHOST_SOURCE/tests/support/cli.sh"
 source "$OPSHOST_SOURCE/tests/cli/fleet/lab/world.sh"

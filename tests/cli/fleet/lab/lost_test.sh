@@ -1,5 +1,6 @@
 #!/usr/bin/env bash
 # A fleet loses a shard's process, its pod, and the coordinator, each in the middle of a host's command.
+# opshost: any version
 set -euo pipefail
 source "$OPSHOST_SOURCE/tests/support/cli.sh"
 source "$OPSHOST_SOURCE/tests/cli/fleet/lab/world.sh"

@@ -1,5 +1,6 @@
 #!/usr/bin/env bash
 # A fleet is as safe as an ordinary run: it stops for the same questions, and its rollback makes the same checks.
+# opshost: any version
 set -euo pipefail
 source "$OPSHOST_SOURCE/tests/support/cli.sh"
 source "$OPSHOST_SOURCE/tests/support/procedure.sh"

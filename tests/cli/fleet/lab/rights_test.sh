@@ -1,5 +1,6 @@
 #!/usr/bin/env bash
 # The rights that `opshost help fleets` names are enough, and the lack of one is told before a run begins.
+# opshost: any version
 set -euo pipefail
 source "$OPSHOST_SOURCE/tests/support/cli.sh"
 source "$OPSHOST_SOURCE/tests/cli/fleet/lab/world.sh"

@@ -1,5 +1,6 @@
 #!/usr/bin/env bash
 # A fleet as an operator sees it: a run, a failed host, the resume, a rollback, and what the cluster gets to know.
+# opshost: any version
 set -euo pipefail
 source "$OPSHOST_SOURCE/tests/support/cli.sh"
 source "$OPSHOST_SOURCE/tests/cli/fleet/lab/world.sh"

@@ -1,5 +1,6 @@
 #!/usr/bin/env bash
 # What a shard gets and what comes back from it: parameters, files and secrets; results, findings, failures, questions.
+# opshost: any version
 set -euo pipefail
 source "$OPSHOST_SOURCE/tests/support/cli.sh"
 source "$OPSHOST_SOURCE/tests/cli/fleet/lab/world.sh"

@@ -1,5 +1,6 @@
 #!/usr/bin/env bash
 # Pod templates with further containers: a sidecar keeps the pod of a dead shard running, and an init container fails.
+# opshost: any version
 set -euo pipefail
 source "$OPSHOST_SOURCE/tests/support/cli.sh"
 source "$OPSHOST_SOURCE/tests/cli/fleet/lab/world.sh"

@@ -1,5 +1,6 @@
 #!/usr/bin/env bash
 # The step of ark.deployment.install that makes a container shows no password of its run script, whatever stands before it.
+# opshost: not portable
 set -euo pipefail
 source "$OPSHOST_SOURCE/tests/support/cli.sh"
 export OPSHOST_STATE=$PWD/state

@@ -1,6 +1,7 @@
 #!/usr/bin/env bash
 # The parts of ark.deployment that need no server: the machines for a deployment, its ark.properties, and the placement
 # of its containers.
+# opshost: not portable
 set -euo pipefail
 source "$OPSHOST_SOURCE/tests/support/cli.sh"
 export OPSHOST_STATE=$PWD/state

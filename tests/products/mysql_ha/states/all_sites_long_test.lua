@@ -1,4 +1,4 @@
--- As all_states_test.lua, with each story on every site.
+-- As all_states_slow_test.lua, with each story on every site.
 -- opshost: 4 parts
 local rules, search = require "products.mysql_ha.states.rules", require "products.mysql_ha.states.search"
 local space, t = require "products.mysql_ha.states.space", require "testing"

@@ -211,7 +211,7 @@ space.FATES = {
   { "replaced up to the attach", kill, interrupts_after = "attach" },
 }
 
--- These are not enumerated with the others, to keep that cheap. pair_test.lua and harmless_test.lua play them.
+-- These are not enumerated with the others, to keep that cheap. pair_slow_test.lua and harmless_test.lua play them.
 space.HISTORIES.pair = { name = "pair", [2] = function(world)
   begin(world, world.db1)
   servers.close_ring(world.db1, world.db2)

@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# The command lines of the tutorial and the guides that need ssh hosts. ../commands_test.sh checks that none is missing.
+# The command lines of the tutorial and the guides that need ssh hosts. ../commands_slow_test.sh checks that none is missing.
 set -euo pipefail
 source "$OPSHOST_SOURCE/tests/support/cli.sh"
 enter_mount_namespace

@@ -1,4 +1,4 @@
--- stored_data_test.sh runs this beside the recordings.
+-- stored_data_slow_test.sh runs this beside the recordings.
 local t = require "ops.test"
 
 for _, release in ipairs { "2aae08a1", "f468e618" } do

@@ -1,5 +1,6 @@
 #!/usr/bin/env bash
 # The headers and the login of a download follow a redirect only within their server.
+# opshost: not portable
 set -euo pipefail
 source "$OPSHOST_SOURCE/tests/support/cli.sh"
 source "$OPSHOST_SOURCE/tests/support/ready_steps.sh"

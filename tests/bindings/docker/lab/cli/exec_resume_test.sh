@@ -1,6 +1,7 @@
 #!/usr/bin/env bash
 # A step's program goes on in its container although opshost is killed, and a resume asks the engine what became of it:
 # it never began, it runs, it ended as accepted or otherwise, or nobody can tell.
+# opshost: any version
 set -euo pipefail
 source "$OPSHOST_SOURCE/tests/support/cli.sh"
 

@@ -1,5 +1,6 @@
 #!/usr/bin/env bash
 # `recreate` refuses a container that others link to or share a network with.
+# opshost: any version
 set -euo pipefail
 source "$OPSHOST_SOURCE/tests/support/cli.sh"
 export DOCKER_HOST=unix://$LAB_DOCKER_SOCKET

@@ -1,6 +1,7 @@
 #!/usr/bin/env bash
 # Twenty containers restarted in batches, of which two may fail: interrupted in the middle and taken on, each is
 # restarted once; those that failed are named, and worked on again by a resume.
+# opshost: any version
 set -euo pipefail
 source "$OPSHOST_SOURCE/tests/support/cli.sh"
 source "$OPSHOST_SOURCE/tests/support/procedure.sh"

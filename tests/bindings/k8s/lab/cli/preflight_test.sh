@@ -1,6 +1,7 @@
 #!/usr/bin/env bash
 # opshost preflight: a user who may not change anything is told before the run, and a plan says which deletions the server
 # would refuse.
+# opshost: any version
 set -euo pipefail
 source "$OPSHOST_SOURCE/tests/support/cli.sh"
 

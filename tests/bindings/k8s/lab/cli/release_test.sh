@@ -1,6 +1,7 @@
 #!/usr/bin/env bash
 # A release as an operator sees it: the plan with its differences, a journal without passwords, and no change to a
 # cluster that nobody named, or that is another one than before.
+# opshost: any version
 set -euo pipefail
 source "$OPSHOST_SOURCE/tests/support/cli.sh"
 

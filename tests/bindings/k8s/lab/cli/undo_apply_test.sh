@@ -1,6 +1,7 @@
 #!/usr/bin/env bash
 # A rollback takes back what `apply` did: values of others come back, new fields and objects go. What somebody has changed
 # since is left alone, and named.
+# opshost: any version
 set -euo pipefail
 source "$OPSHOST_SOURCE/tests/support/cli.sh"
 

@@ -1,5 +1,6 @@
 #!/usr/bin/env bash
 # A plan calls every function of k8s that is declared as reading. The cluster and the pod are the same afterwards.
+# opshost: any version
 set -euo pipefail
 source "$OPSHOST_SOURCE/tests/support/cli.sh"
 source "$OPSHOST_SOURCE/tests/support/reads.sh"

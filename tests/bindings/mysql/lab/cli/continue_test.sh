@@ -1,5 +1,6 @@
 #!/usr/bin/env bash
 # Statements in a step: what a session has lost is never taken for done, and what is committed is never sent again.
+# opshost: any version
 set -euo pipefail
 source "$OPSHOST_SOURCE/tests/support/cli.sh"
 source "$OPSHOST_SOURCE/tests/support/procedure.sh"

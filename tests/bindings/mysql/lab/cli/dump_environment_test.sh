@@ -1,5 +1,6 @@
 #!/usr/bin/env bash
 # A dump and its restore go to the server of their connection, whatever the environment of MySQL's clients names.
+# opshost: any version
 set -euo pipefail
 source "$OPSHOST_SOURCE/tests/support/cli.sh"
 

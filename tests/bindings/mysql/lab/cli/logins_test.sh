@@ -1,5 +1,6 @@
 #!/usr/bin/env bash
 # opshost gets in where the mysql client does: TLS by default, option files, login paths, the cleartext plugin.
+# opshost: any version
 set -euo pipefail
 source "$OPSHOST_SOURCE/tests/bindings/mysql/lab/logins.sh"
 

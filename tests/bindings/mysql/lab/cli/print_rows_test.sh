@@ -1,5 +1,6 @@
 #!/usr/bin/env bash
 # Rows of a database, as a person and as a program sees them.
+# opshost: any version
 set -euo pipefail
 source "$OPSHOST_SOURCE/tests/support/cli.sh"
 

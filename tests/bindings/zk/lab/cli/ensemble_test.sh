@@ -1,5 +1,6 @@
 #!/usr/bin/env bash
 # opshost zk: the health of a real ensemble, directly and through an ssh connection.
+# opshost: any version
 set -euo pipefail
 source "$OPSHOST_SOURCE/tests/support/cli.sh"
 

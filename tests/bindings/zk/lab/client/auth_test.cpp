@@ -1,4 +1,5 @@
 // Logins, which need a secret. Runs against the lab's ensemble.
+// opshost: any version
 #include <doctest/doctest.h>
 
 #include <cstdlib>

@@ -48,7 +48,7 @@ stopped_applier() {
 # The words of a unit in examples/site, for this lab.
 words_of() { sed -n 's/--target spare/--target db2/; s/^ExecStart=opshost //p' "$OPSHOST_SOURCE"/examples/site/*/"$1".service; }
 
-# All units share one state directory. heal/heal_long_test.sh kills a call of heal, which needs a restarted primary.
+# All units share one state directory. heal/heal_main_long_test.sh kills a call of heal, which needs a restarted primary.
 timers() {
   local killed unit words
   succeeds backup

@@ -1,3 +1,3 @@
 #!/usr/bin/env bash
 # The same test on MySQL 9.7.
-exec bash "$OPSHOST_SOURCE/tests/products/mysql_ha/lab/backups/dropped_table_test.sh"
+exec bash "$OPSHOST_SOURCE/tests/products/mysql_ha/lab/backups/dropped_table_main_test.sh"

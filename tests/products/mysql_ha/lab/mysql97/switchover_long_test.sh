@@ -1,3 +1,3 @@
 #!/usr/bin/env bash
 # The same test on MySQL 9.7.
-exec bash "$OPSHOST_SOURCE/tests/products/mysql_ha/lab/roles/switchover_test.sh"
+exec bash "$OPSHOST_SOURCE/tests/products/mysql_ha/lab/roles/switchover_main_test.sh"

@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# mysql_ha.declare_harmless ends errant statements that change no data, and no others. errant_long_test.sh has more.
+# mysql_ha.declare_harmless ends errant statements that change no data, and no others. errant_main_long_test.sh has more.
 set -euo pipefail
 source "$OPSHOST_SOURCE/tests/products/mysql_ha/lab/roles/group.sh"
 

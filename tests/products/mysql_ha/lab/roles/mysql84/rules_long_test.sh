@@ -1,3 +1,3 @@
 #!/usr/bin/env bash
 # The same test on MySQL 8.4.
-exec bash "${0%/*}/../rules_long_test.sh"
+exec bash "${0%/*}/../rules_main_long_test.sh"

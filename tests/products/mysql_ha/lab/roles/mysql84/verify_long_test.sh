@@ -1,3 +1,3 @@
 #!/usr/bin/env bash
 # The same test on MySQL 8.4.
-exec bash "${0%/*}/../verify_long_test.sh"
+exec bash "${0%/*}/../verify_main_long_test.sh"

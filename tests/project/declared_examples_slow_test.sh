@@ -5,7 +5,7 @@ set -euo pipefail
 
 "$OPSHOST" types --reference reference >/dev/null
 
-rm reference/ops*.md  # manual/ops_examples_test.sh runs these
+rm reference/ops*.md  # manual/ops_examples_slow_test.sh runs these
 
 # The Lua blocks that are programs (they require something), one file each: reference/NAME.N.lua
 for page in reference/*.md; do

@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # The Lua examples of the guides. Those of tools/declarations/usage run: local and data for real, the others with stubs.
-# The blocks of the libraries' pages, the reference and the internals pass `opshost check`. examples_test.sh has the guides.
+# The blocks of the libraries' pages, the reference and the internals pass `opshost check`. examples_slow_test.sh has the guides.
 set -euo pipefail
 source "$OPSHOST_SOURCE/tests/support/cli.sh"
 export OPSHOST_STATE=$PWD/state

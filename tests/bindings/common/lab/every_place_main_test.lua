@@ -1,4 +1,5 @@
 -- Commands and files work in the same way on this machine, on a host and in a container.
+-- opshost: any version
 local docker_lab = require "bindings.docker.lab.support"
 local machine = require "local"
 local ops = require "ops"

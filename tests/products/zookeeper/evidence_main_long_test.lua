@@ -1,4 +1,4 @@
--- More cases of evidence_test.lua.
+-- More cases of evidence_slow_test.lua.
 local files_model, model = require "products.zookeeper.files_model", require "products.zookeeper.model"
 local samples, t = require "products.zookeeper.samples", require "ops.test"
 local CURRENT, SITE, contains, give, refused = files_model.CURRENT, model.SITE, model.contains, files_model.give,

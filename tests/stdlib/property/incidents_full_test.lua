@@ -1,4 +1,4 @@
--- As incidents_test.lua, with the 1,000 seeds of `make ci-full`.
+-- As incidents_slow_test.lua, with the 1,000 seeds of `make ci-full`.
 -- opshost: 2 parts
 local search = require "stdlib.property.incidents.search"
 local t = require "testing"

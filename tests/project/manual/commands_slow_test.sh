@@ -9,7 +9,7 @@ here=$OPSHOST_SOURCE/tests/project/manual
 python3 "$here/guide_commands.py" >commands
 same "the commands of the guides, and those that the tests run" \
   "$(grep -vE -e '^opshost help ' -f <(grep '^[^#]' "$here/commands_not_run.txt") commands | sort)" \
-  "$(sed -nE 's/^[0-9]+ //p' "$here"/{,lab/}commands_test.sh | sort -u)"
+  "$(sed -nE 's/^[0-9]+ //p' "$here"/{commands_slow,lab/commands}_test.sh | sort -u)"
 OPSHOST_SCRIPTS=$OPSHOST_SOURCE/examples guide < <(sed -n 's/^opshost help /0 &/p' commands)
 
 mkdir site

@@ -1,4 +1,4 @@
--- The states of pair_test.lua on every site, and with more conditions of the third server.
+-- The states of pair_slow_test.lua on every site, and with more conditions of the third server.
 local rules, search = require "products.mysql_ha.states.rules", require "products.mysql_ha.states.search"
 local space, t = require "products.mysql_ha.states.space", require "testing"
 

@@ -1,4 +1,5 @@
 -- Looking at a real cluster: who may what, kinds, lists, names, summaries.
+-- opshost: any version
 local k8s = require "k8s"
 local ops = require "ops"
 local support = require "bindings.k8s.lab.support"

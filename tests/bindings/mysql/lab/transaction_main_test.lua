@@ -1,4 +1,5 @@
 -- Transactions that end before their commit, and what of them stays, against MariaDB.
+-- opshost: any version
 local machine = require "local"
 local ops = require "ops"
 local support = require "bindings.mysql.lab.support"

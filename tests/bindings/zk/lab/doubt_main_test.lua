@@ -1,4 +1,5 @@
 -- Changes whose answer is lost, or of which a part was made before the error: each says so.
+-- opshost: any version
 local ops = require "ops"
 local support = require "bindings.zk.lab.support"
 local t = require "testing"

@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # The examples of `opshost help` and of its topics that need no server do what their text says. The others are in
-# lab/help_examples_test.sh, and those of modules and functions in tests/project/declared_examples_test.sh.
+# lab/help_examples_test.sh, and those of modules and functions in tests/project/declared_examples_slow_test.sh.
 set -euo pipefail
 source "$OPSHOST_SOURCE/tests/support/cli.sh"
 source "$OPSHOST_SOURCE/tests/cli/commands/help_examples.sh"
@@ -232,10 +232,10 @@ not_run one-liners 'opshost triage' "its result depends on this machine; tests/p
 not_run prompt "shop> :sh db1" "it needs a host; tests/cli/repl/lab/ssh/shell.py types such lines"
 not_run prompt "shop> :sh @web" "it needs hosts; tests/cli/repl/shell_mode.py types such lines"
 for script in free_disk deploy backup; do
-  not_run runs "$script.lua --if-locked" "it needs a stopped run; tests/cli/procedure/locked_test.sh has one"
+  not_run runs "$script.lua --if-locked" "it needs a stopped run; tests/cli/procedure/locked_slow_test.sh has one"
 done
-not_run blocks "out of the pool" "it needs hosts; tests/project/manual/examples_test.sh runs such a block"
-not_run blocks silenced "it needs a host; tests/project/manual/guides_test.sh runs it"
+not_run blocks "out of the pool" "it needs hosts; tests/project/manual/examples_slow_test.sh runs such a block"
+not_run blocks silenced "it needs a host; tests/project/manual/guides_slow_test.sh runs it"
 
 # in_procedure TOPIC FRAGMENT: the example is the body of asks.lua.
 in_procedure() {

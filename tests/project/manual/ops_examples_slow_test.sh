@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # Every function of ops.* has an example in the reference, and it runs: for real, or in ops_examples.lua if it needs servers.
-# A comment "--> TEXT" is the output of its example. guides_test.sh runs the examples of the ready steps.
+# A comment "--> TEXT" is the output of its example. guides_slow_test.sh runs the examples of the ready steps.
 set -euo pipefail
 source "$OPSHOST_SOURCE/tests/support/cli.sh"
 export OPSHOST_STATE=$PWD/state DB_PASSWORD=example-password
