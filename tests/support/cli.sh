@@ -1,9 +1,10 @@
 # shellcheck shell=bash
-# Sourced by tests/cli: runs opshost as a user does and compares everything the user sees, to the letter.
+# Sourced by tests/cli: runs opshost as a user does and compares everything the user sees.
 #
 #   run eval 'return 1'               runs $OPSHOST; stdin is empty unless redirected
 #   exits 0 "an expression"           the exit code of that run
 #   says <<'END' ... END              its whole stderr; times of log lines are HH:MM:SS
+#                                     <*> stands for words that another test compares; see `alike`
 #   prints "1"                        its whole stdout, without the last line break
 #   on_terminal run p.lua             the same at a terminal; stdin is what the person types, stdout all that is shown
 #   with_person FUNCTION repl         the same; the function prints the keys, and waits for answers in $TMPDIR/stdout
@@ -101,19 +102,30 @@ same() {
   diff -u --label expected --label seen <(printf '%s\n' "$2") <(printf '%s\n' "$3") || true
 }
 
-says() { same stderr "$(cat)" "$(seen_stderr)"; }
+# alike WHAT EXPECTED SEEN: as `same`, but <*> in EXPECTED stands for any text within a line. One quick test compares a
+# message in full. The others keep its code, its values and its key words, so that a rewording does not fail them.
+alike() {
+  local pattern
+  if [[ $2 == *'<*>'* ]]; then
+    pattern=$(sed 's/[][\\*?(]/\\&/g; s/<\\[*]>/*/g' <<<"$2")
+    # shellcheck disable=SC2053  # a pattern; with equally many lines, no * has matched a line break
+    [[ $3 != $pattern || $(wc -l <<<"$2") != $(wc -l <<<"$3") ]] || set -- "$1" "$3" "$3"
+  fi
+  same "$@"
+}
+
+says() { alike stderr "$(cat)" "$(seen_stderr)"; }
 says_nothing() { same stderr "" "$(seen_stderr)"; }
 prints() { same stdout "$1" "$(tr '\0' '@' <"$TMPDIR/stdout")"; }
 
 # refusal WHAT MESSAGE: with exit code 5, and that as the whole first line of what it says, without its place.
 refusal() {
   exits 5 "$1"
-  same "$1: what it says" "opshost: $2" "$(grep -m 1 '^opshost: ' "$TMPDIR/stderr" | sed -E 's#^opshost: [^ ]*\.lua:[0-9]+: #opshost: #')"
+  alike "$1: what it says" "opshost: $2" \
+    "$(grep -m 1 '^opshost: ' "$TMPDIR/stderr" | sed -E 's#^opshost: [^ ]*\.lua:[0-9]+: #opshost: #')"
 }
-# not_held NAME SEEN: the message of a precondition.
-not_held() {
-  echo "the precondition \"$1\" does not hold; seen: \"$2\"; nothing that depends on it was started. Find out why before you correct it, then resume or run again [procedure.require]"
-}
+# not_held NAME SEEN: the message of a precondition, for `alike`.
+not_held() { echo "<*>\"$1\"<*>\"$2\"<*> [procedure.require]"; }
 
 # holds "what" COMMAND...: any other condition. If it fails on the output of a run, that output is shown, indented, so that
 # the summary of tools/run-tests has it.

@@ -15,7 +15,7 @@ procedure() {
 
 first_line() {
   hide_ids
-  same "stderr's first line" "$1" "$(grep -v -m 1 " other runs are not finished: " "$TMPDIR/stderr")"
+  alike "stderr's first line" "$1" "$(grep -v -m 1 " other runs are not finished: " "$TMPDIR/stderr")"
 }
 
 # procedure_2 BODY [FIELDS]: the same with its lock, and a new state. Its function sh(NAME) runs a command that appends
