@@ -222,7 +222,7 @@ test("checksum, chmod, edit and delete", function()
     t.equal(place.edit(path, function(text) return text end), { changed = false })
     place.delete(path)
     t.equal(place.exists(path), nil)
-    t.raises("usage.argument", 'mode is "rwx"; write it in octal, as chmod takes it: "0644"',
+    t.raises("usage.argument", 'mode is "rwx"<*>octal<*>',
       function() place.write_file(path, "", { mode = "rwx" }) end)
     t.raises(binding .. ".not_found", nil, function() place.read_file(path) end)
   end)

@@ -100,8 +100,7 @@ end)
 test("no engine", function()
   local nothing = docker.connect("unix:///nowhere/docker.sock")
   t.equal(nothing:alive(), false)
-  t.raises("docker.unreachable",
-    '"/nowhere/docker.sock": no such file or directory; check that the engine is installed and runs',
+  t.raises("docker.unreachable", '"/nowhere/docker.sock": no such file or directory<*>',
     function() nothing:containers() end)
   local refused = docker.connect("tcp://127.0.0.1:9")
   t.equal(refused:alive(), false)

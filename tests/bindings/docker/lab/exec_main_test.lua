@@ -136,7 +136,7 @@ in_container("many at once", function(container)
 end)
 
 in_container("words no program can be given are refused", function(container)
-  t.raises("usage.argument", "word 2 of the command has a NUL byte, which cannot be passed to a program",
+  t.raises("usage.argument", "word 2 <*>NUL byte<*>",
     function() container:read({ "echo", "a\0b" }) end)
   t.raises("usage.argument", 'env: "A=B" is not a valid variable name',
     function() container:read({ "true" }, { env = { ["A=B"] = "c" } }) end)

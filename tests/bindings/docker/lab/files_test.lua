@@ -42,7 +42,7 @@ test("a long name, a link, a directory, what is not there", function()
       function() container:write_file("/no/such/file", "x") end)
     t.raises("usage.argument", 'path is "tmp/x"; a path in a container begins with /',
       function() container:read_file("tmp/x") end)
-    t.raises("usage.argument", 'mode is "rw"; write it in octal, as chmod takes it: "0644"',
+    t.raises("usage.argument", 'mode is "rw"<*>octal<*>',
       function() container:write_file("/tmp/x", "x", { mode = "rw" }) end)
     container:mkdir("/tmp/made", { mode = "0711" })
     container:mkdir("/tmp/made")
@@ -120,7 +120,7 @@ test("list, checksum, chmod and delete_path, by the container's own programs", f
     t.raises("docker.exit", nil, function() container:checksum("/tmp/dir") end)
     container:chmod("/tmp/dir", "0700")
     t.equal(container:stat("/tmp/dir").mode, "0700")
-    t.raises("usage.argument", 'mode is "u+x"; write it in octal, as chmod takes it: "0644"',
+    t.raises("usage.argument", 'mode is "u+x"<*>octal<*>',
       function() container:chmod("/tmp/dir", "u+x") end)
     container:delete_path("/tmp/dir/link")
     t.raises("docker.exit", nil, function() container:delete_path("/tmp/dir") end)

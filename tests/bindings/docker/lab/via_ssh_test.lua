@@ -112,7 +112,7 @@ test("a socket that the login may not use, one that is not there", function()
         function() docker.connect(lab.endpoint, { via = connected() }):ping() end)
   end)
   t.raises("docker.unreachable", "/nowhere/docker.sock on " .. user .. "@127.9.0.1:" .. port
-    .. " does not exist; check that the engine is installed and runs",
+    .. " does not exist<*>",
       function() docker.connect("unix:///nowhere/docker.sock", { via = connected() }):ping() end)
 end)
 

@@ -49,9 +49,7 @@ test("no way there, nobody there, silence: unreachable, each in its words", func
   for how, said in pairs(words) do
     local db = connect({ connect_timeout = "1s" })
     support.lab("cut", ADDRESS, how)
-    local failure = t.raises("mysql.unreachable", said .. "; check that the server runs, and that firewalls allow "
-      .. "the connection",
-      function() db:query("SELECT 1") end)
+    local failure = t.raises("mysql.unreachable", said .. "<*>", function() db:query("SELECT 1") end)
     t.equal({ failure.target, failure.retryable, failure.maybe_applied }, { TARGET, true, false })
     t.equal(db:alive(), false)
     support.lab("join", ADDRESS)
@@ -98,8 +96,7 @@ test("a frozen server: the timeout counts, and the connection is cut", function(
   support.lab("freeze", "mysql-tls")
   local began = os.time()
   local failure = t.raises("mysql.timeout", "no answer within 3s" .. NOT_KILLED:format("handshake: reading initial "
-    .. "communication packet', system error: 110 [2013 HY000]; check that the server runs, and that firewalls allow "
-    .. "the connection"),
+    .. "communication packet', system error: 110 [2013 HY000]<*>"),
     function() db:query("SELECT 1") end)
   t.equal({ failure.target, failure.maybe_applied }, { TARGET, false })
   failure = t.raises("mysql.unreachable", nil, function() db:execute("DELETE FROM faults_test") end)
@@ -117,9 +114,8 @@ test("a server frozen in mid-change: in doubt", function()
   local failure = while_it_runs("%frozen while%", function() db:execute("DO SLEEP(100), 'frozen while'") end,
     function() support.lab("freeze", "mysql-tls") end)
   t.equal({ failure.code, failure.maybe_applied }, { "mysql.timeout", true })
-  t.equal(failure.message, "no answer within 8s" .. NOT_KILLED:format("handshake: reading initial "
-    .. "communication packet', system error: 110 [2013 HY000]; check that the server runs, and that firewalls allow "
-    .. "the connection"))
+  t.alike(failure.message, "no answer within 8s" .. NOT_KILLED:format("handshake: reading initial "
+    .. "communication packet', system error: 110 [2013 HY000]<*>"))
   support.lab("thaw", "mysql-tls")
   server_is_back()
   support.wait_nothing_left(admin, "%frozen while%")

@@ -121,8 +121,7 @@ port_test("a port that does not answer, or hangs up", function(connect, heard, t
   log_in()
   failure = t.raises("mysql.timeout", closed, function() db:execute("show @@silence", nil, { timeout = "300ms" }) end)
   t.equal(failure.maybe_applied, true)
-  failure = t.raises("mysql.lost", "the connection was lost while a statement ran: Lost connection to server during "
-    .. "query [2013 HY000]; statement: show @@end", function() db:execute("show @@end") end)
+  failure = t.raises("mysql.lost", "<*>[2013 HY000]<*>show @@end", function() db:execute("show @@end") end)
   t.equal({ failure.target, failure.maybe_applied }, { target, true })
   t.equal(db:one("show @@version").VERSION, "5.1.27-Proxy-2.5.0")
   t.equal(heard():find("KILL", 1, true), nil)

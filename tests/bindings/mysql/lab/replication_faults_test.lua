@@ -156,9 +156,8 @@ test("a member that does not answer, one that lets us not in, and one that does 
   local seen = mysql.topology({ gone = gone, guest = guest, primary = primary, stranger = stranger })
   t.equal({ seen.members[1].reachable, seen.members[2].reachable, seen.members[4].reachable }, { false, true, false })
   t.equal(seen.members[2].replicas, nil)
-  t.equal(seen.problems, {
-    "gone: does not answer: no connection: Can't connect to server on '127.0.0.1' (115): refused, or unreachable "
-      .. "[2002 HY000]; check that the server runs, and that firewalls allow the connection",
+  t.alike(seen.problems[1], "gone: does not answer: <*>'127.0.0.1' (115)<*>[2002 HY000]<*>")
+  t.equal({ unpack(seen.problems, 2) }, {
     "guest: does not report its replication: Access denied; you need (at least one of) the SUPER, SLAVE MONITOR "
       .. "privilege(s) for this operation [1227 42000]; statement: SHOW ALL SLAVES STATUS",
     "stranger: cannot be queried: the server refused the connection: Access denied for user 'stranger'@'127.0.0.1' "

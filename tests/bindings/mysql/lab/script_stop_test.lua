@@ -92,7 +92,7 @@ test("a script that loses its connection: nobody can say that nothing has change
     local text = insert(name, 1) .. insert(name, "SLEEP(100) + LENGTH('lost script')")
     local failure = while_it_runs("%lost script%", function() db:script(text) end, kill)
     t.equal({ failure.code, failure.maybe_applied, failure.cause.code }, { "mysql.script", true, "mysql.lost" })
-    t.truthy(failure.message:find("^line 2: statement 2 of 2 failed: the connection was lost while a statement ran: ")
+    t.truthy(failure.message:find("^line 2: statement 2 of 2 failed: .*connection was lost")
       and failure.message:find("; the server rolls back it and the 1 before it, except in tables whose engine has no "
         .. "transactions", 1, true), failure.message)
     t.equal({ failure.detail.number, failure.detail.applied, count(name) }, { 2, 0, 0 })

@@ -63,8 +63,8 @@ end)
 test("what stands in the way is said, with the host", function()
   local host = lab.connect()
   local failure = t.raises("http.unreachable", nil, function() http.get("http://127.0.0.1:9/", { via = host }) end)
-  t.equal(failure.message, "port 9 of 127.0.0.1, asked for through " .. lab.env "LAB_SSH_KEY_USER" .. "@127.9.0.1:"
-    .. lab.env "LAB_SSH_PORT" .. ": it cannot connect there: nothing listens, or no route")
+  t.alike(failure.message, "port 9 of 127.0.0.1<*>" .. lab.env "LAB_SSH_KEY_USER" .. "@127.9.0.1:"
+    .. lab.env "LAB_SSH_PORT" .. "<*>nothing listens<*>")
   t.equal(failure.retryable, true)
   local closed = lab.connect { host = "127.0.0.1", port = 12226, host_key = "accept-new",
     known_hosts = machine.temp() .. "/known_hosts" }

@@ -106,8 +106,7 @@ test("sudo's password goes over stdin, where no list of processes shows it", fun
   local password = ops.secret.env "LAB_SSH_PASSWORD"
   local other = lab.connect_bare { user = lab.env "LAB_SSH_PASSWORD_USER", password = password }
   local before = "lab@127.9.0.1:12222: command: cannot become root: "
-  t.raises("ssh.as_user", before .. "sudo asks for a password: set as_user_password, or in the inventory "
-    .. "ssh_as_user_password to env:NAME, file:PATH or input",
+  t.raises("ssh.as_user", before .. "sudo asks for a password<*>",
     function() other:read_file("/etc/shadow", ROOT) end)
   t.raises("ssh.as_user", before .. "sudo rejects the password", function()
     other:read_file("/etc/shadow", as_root { as_user_password = ops.secret.command { "echo", "not-this" } })

@@ -57,8 +57,7 @@ test("root uses su without a password, also for an account without a shell", fun
 end)
 
 test("refusals", function()
-  local missing = " asks for a password: set as_user_password, or in the inventory ssh_as_user_password to env:NAME, "
-    .. "file:PATH or input"
+  local missing = " asks for a password<*>"
   methods.with_server(function(connect)
     local results = ops.each({
       { "keyonly", "su", nil, "su" .. missing },

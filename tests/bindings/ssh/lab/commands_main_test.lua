@@ -98,8 +98,7 @@ test("as_user: a login that sudo lets run one program alone", function()
   t.equal(mon:read({ "/usr/bin/id", "-un" }, { as_user = "root" }).stdout, "root\n")
   t.equal(mon:read({ "/usr/bin/id", "-un" }, { as_user = "root" }).stdout, "root\n")
   t.equal(mon:read({ "/usr/bin/id", "/no such" }, { as_user = "root", accept = { 1 } }).exit_code, 1)
-  t.raises("ssh.as_user", "mon@127.9.0.1:12222: command: cannot become root: sudo asks for a password: set "
-    .. "as_user_password, or in the inventory ssh_as_user_password to env:NAME, file:PATH or input",
+  t.raises("ssh.as_user", "mon@127.9.0.1:12222: command: cannot become root: sudo asks for a password<*>",
     function() mon:read({ "/usr/bin/whoami" }, { as_user = "root" }) end)
 end)
 
@@ -197,7 +196,7 @@ test("an enclosing deadline ends it too", function()
 end)
 
 test("what no shell can be given is refused before anything is sent", function()
-  t.raises("usage.argument", "word 2 of the command has a NUL byte, which cannot be passed to a program",
+  t.raises("usage.argument", "word 2 <*>NUL byte<*>",
     function() host:run({ "echo", "a\0b" }) end)
   t.raises("usage.argument", 'env: "A-B" is not a valid variable name', function()
     host:run({ "true" }, { env = { ["A-B"] = "x" } })

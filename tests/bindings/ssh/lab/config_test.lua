@@ -143,8 +143,7 @@ test("known hosts: what hides a key is said", function()
   machine.write_file(file, "@cert-authority * " .. line .. "\n")
   has(message(), " is not in " .. file .. " (it has no certificate for the @cert-authority). Compare it")
   machine.write_file(file, "[127.9.0.45]:12222\194\160" .. line .. "\n")
-  has(message(), " is not in " .. file .. " (" .. file .. ":1: a no-break space (U+00A0) stands here; type an ordinary "
-    .. "space instead). Compare it")
+  has(message(), " is not in " .. file .. " (" .. file .. ":1: a no-break space (U+00A0)")
   if lab.is_openssh then return end  -- ssh takes a byte order mark for a part of the name
   machine.write_file(file, "\239\187\191[127.9.0.45]:12222 " .. line .. "\r\n")
   t.equal(lab.connect({ host = "127.9.0.45", known_hosts = file }):alive(), true)

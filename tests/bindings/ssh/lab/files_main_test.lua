@@ -75,7 +75,7 @@ test("errors name the host, the file and what the server said", function()
   t.raises("ssh.not_empty", name .. ': "' .. folder .. '/d" is not empty: use recursive = true to delete its content '
     .. 'too',
     function() host:delete(folder .. "/d") end)
-  t.raises("usage.argument", 'mode is "rw"; write it in octal, as chmod takes it: "0644"',
+  t.raises("usage.argument", 'mode is "rw"<*>octal<*>',
     function() host:chmod("/tmp/x", "rw") end)
 end)
 

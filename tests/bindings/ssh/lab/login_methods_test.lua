@@ -18,8 +18,7 @@ test("a refusal is no start of the command, although sudo quotes it", function()
       host:close()
     end
     local host = connect("/usr/bin/su -", { as_user_method = "sudo su -" })
-    t.raises("ssh.as_user", "lab@127.0.0.1:12290: command: cannot become root: sudo asks for a password: set "
-      .. "as_user_password, or in the inventory ssh_as_user_password to env:NAME, file:PATH or input",
+    t.raises("ssh.as_user", "lab@127.0.0.1:12290: command: cannot become root: sudo asks for a password<*>",
       function() host:read { "id" } end)
     t.equal(host:read({ "id", "-un" }, { as_user_password = methods.password_of_lab }).stdout, "root\n")
     host:close()

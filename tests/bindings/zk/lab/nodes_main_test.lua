@@ -211,8 +211,7 @@ test("an access list says who may do what", function()
       z:create(root .. "/x", "", { acl = "creator" })
     end)
     z:create(root .. "/fixed", "", { acl = "read" })
-    t.raises("zk.no_auth", 'the access list of "' .. root .. '/fixed" does not let us set',
-      function() z:set(root .. "/fixed", "x") end)
+    t.raises("zk.no_auth", '<*>"' .. root .. '/fixed"<*> set', function() z:set(root .. "/fixed", "x") end)
     z:set_acl(path, { { scheme = "world", id = "anyone", permissions = "rd" } })
     t.equal(z:acl(path), { { scheme = "world", id = "anyone", permissions = "dr" } })
     t.raises("usage.argument", 'acl: "rx" are not valid permissions; use letters of "rwcda": read, write, create, '

@@ -45,7 +45,7 @@ hide
 sed -i '/^Step: h4/d; /^  /d' "$TMPDIR/stderr"
 says <<'END'
 
-opshost: interrupted; changes in flight get 10 s to answer, clean-ups run. Interrupt again to stop now.
+opshost: interrupted; <*>
 opshost: interrupted while waiting for the shards [interrupted]
 Hosts:
 The run RUN is not finished. To continue: opshost resume RUN

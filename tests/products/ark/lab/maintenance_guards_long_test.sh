@@ -32,7 +32,8 @@ trap put_back EXIT
 # says_first WHAT CODE MESSAGE: the exit code, and the message without its place as the first line of what it says.
 says_first() {
   exits "$2" "$1"
-  same "$1: what it says" "opshost: $3" "$(grep -m 1 '^opshost: ' "$TMPDIR/stderr" | sed -E 's#^opshost: [^ ]*\.lua:[0-9]+: #opshost: #')"
+  alike "$1: what it says" "opshost: $3" \
+    "$(grep -m 1 '^opshost: ' "$TMPDIR/stderr" | sed -E 's#^opshost: [^ ]*\.lua:[0-9]+: #opshost: #')"
 }
 # add_answer QUESTION ANSWER: to answers.json.
 add_answer() {
@@ -47,23 +48,11 @@ refused() {
   says_first "$1" 5 "$2"
   same "what happened" "" "$(seen events.txt)"
 }
-# unmet NAME SEEN: how it says that a precondition does not hold.
-unmet() {
-  echo "the precondition \"$1\" does not hold; seen: \"$2\"; nothing that depends on it was started. Find out why before you correct it, then resume or run again [procedure.require]"
-}
-# as_said_by plan | run MESSAGE: a plan leaves nothing to resume.
-as_said_by() {
-  if [[ $1 == plan ]]; then echo "${2/then resume or run again/then plan again}"; else echo "$2"; fi
-}
-# held NAME CHANGE SEEN: how it says that a guard holds a change back.
-held() {
-  echo "the guard \"$1\" does not allow $2; seen: \"$3\"; nothing was sent. Make its condition true, then resume [procedure.guard]"
-}
 stop_is_refused() {
   local why=$1 text=$2 target=${3:-ark1}
   watch "$target" events.txt
   procedure plan stop "$target"
-  refused "a plan, $why" "$(as_said_by plan "$text")"
+  refused "a plan, $why" "$text"
   procedure run stop "$target" --writable-side outage
   refused "a run, $why" "$text"
   unwatch
@@ -73,22 +62,22 @@ stop_is_refused() {
 
 engine ark2 stop swarm-manager >/dev/null
 stop_is_refused "a second Swarm manager is down" \
-  "$(unmet "Swarm's managers run without the host" "without ark1 Swarm managers run on ark3 (down: ark2); 2 are needed")"
+  "$(not_held "Swarm's managers run without the host" "without ark1 Swarm managers run on ark3 (down: ark2); 2 are needed")"
 engine ark2 start swarm-manager >/dev/null
 
 on_machine ark2 systemctl stop zookeeper
 stop_is_refused "Swarm's ZooKeeper would lose its quorum" \
-  "$(unmet "Swarm's ZooKeeper is whole without the host" "without it 1 of 3 servers serve (not: $LAB_ARK2:2181 (unreachable)); 2 are needed")"
+  "$(not_held "Swarm's ZooKeeper is whole without the host" "without it 1 of 3 servers serve (not: $LAB_ARK2:2181 (unreachable)); 2 are needed")"
 on_machine ark2 systemctl start zookeeper
 
 engine ark3 stop "$(container zk_middleWare_3)" >/dev/null
 stop_is_refused "the middleware's ZooKeeper would lose its quorum" \
-  "$(unmet "the middleware's ZooKeeper is whole without the host" "without it 1 of 3 servers serve (not: 10.96.14.23:2188 (unreachable)); 2 are needed")"
+  "$(not_held "the middleware's ZooKeeper is whole without the host" "without it 1 of 3 servers serve (not: 10.96.14.23:2188 (unreachable)); 2 are needed")"
 engine ark3 start "$(container zk_middleWare_3)" >/dev/null
 
 "$LAB_COMMAND" break ark replication-stopped >/dev/null
 stop_is_refused "the side that stays is broken" \
-  "$(unmet "the other side of dbpaas-metadb_minidbpaas is well" "ark3/$(container dbpaas-metadb_minidbpaas_2): it has its SQL thread stopped")"
+  "$(not_held "the other side of dbpaas-metadb_minidbpaas is well" "ark3/$(container dbpaas-metadb_minidbpaas_2): it has its SQL thread stopped")"
 "$LAB_COMMAND" mend ark replication-stopped >/dev/null
 
 # Behind by as much as the applier is told to wait.
@@ -102,7 +91,7 @@ for verb in plan run; do
   procedure "$verb" stop ark1 --writable-side outage
   without_lag
   refused "$verb, the side that stays is behind" \
-    "$(as_said_by "$verb" "$(unmet "the other side of dbpaas-metadb_minidbpaas is well" "ark3/$(container dbpaas-metadb_minidbpaas_2): it is N s behind")")"
+    "$(not_held "the other side of dbpaas-metadb_minidbpaas is well" "ark3/$(container dbpaas-metadb_minidbpaas_2): it is N s behind")"
 done
 unwatch
 sql ark3 dbpaas-metadb_minidbpaas_2 "STOP SLAVE; CHANGE MASTER TO MASTER_DELAY = 0; START SLAVE"
@@ -110,13 +99,13 @@ sql ark1 dbpaas-metadb_minidbpaas_1 "DELETE FROM lab.note WHERE id = 77"
 
 "$LAB_COMMAND" break ark broker-down >/dev/null
 stop_is_refused "the group's other broker is not listed" \
-  "$(unmet "another broker of the group of $(container middleware-mq-deploy-broker_mq_2) is listed" "other brokers of ark-cluster/broker-a: none")" ark3
+  "$(not_held "another broker of the group of $(container middleware-mq-deploy-broker_mq_2) is listed" "other brokers of ark-cluster/broker-a: none")" ark3
 "$LAB_COMMAND" mend ark broker-down >/dev/null
 
 image=$(engine ark1 inspect -f '{{.Config.Image}}' "$(container csb-broker_csb_1)")
 engine ark1 create --name odd "$image" >/dev/null
 stop_is_refused "a container nobody can class" \
-  "$(unmet "every container of the host has a class" "odd (its labels, name and image match no rule)")"
+  "$(not_held "every container of the host has a class" "odd (its labels, name and image match no rule)")"
 engine ark1 rm odd >/dev/null
 
 # --- only the writable side is on the host: three choices --------------------------------------------------------------

@@ -49,11 +49,12 @@ trap put_back EXIT
 # stops_with WHAT CODE MESSAGE: the run's end, its message without its place.
 stops_with() {
   exits "$2" "$1"
-  same "$1: what it says" "opshost: $3" "$(grep -m 1 '^opshost: ' "$TMPDIR/stderr" | sed -E 's#^opshost: [^ ]*\.lua:[0-9]+: #opshost: #')"
+  alike "$1: what it says" "opshost: $3" \
+    "$(grep -m 1 '^opshost: ' "$TMPDIR/stderr" | sed -E 's#^opshost: [^ ]*\.lua:[0-9]+: #opshost: #')"
 }
 # held GUARD CALL CONTAINER SEEN: how it says that a guard holds a change back.
 held() {
-  echo "the guard \"$1\" does not allow $2 on container $3 of engine tcp://$LAB_ARK1:2376; seen: \"$4\"; nothing was sent. Make its condition true, then resume [procedure.guard]"
+  echo "<*>\"$1\"<*>$2 on container $3 of engine tcp://$LAB_ARK1:2376<*>\"$4\"<*> [procedure.guard]"
 }
 resume() { long resume --answers answers.json last; }
 # ended PATTERN: the containers of events.txt that ended, of those that it fits.

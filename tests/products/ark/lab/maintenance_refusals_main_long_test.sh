@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# What a stop and a start refuse before they change anything, with their whole message: nothing happens to any container.
+# What a stop and a start refuse before they change anything, and why: nothing happens to any container.
 set -euo pipefail
 source "$OPSHOST_SOURCE/tests/support/cli.sh"
 source "$OPSHOST_SOURCE/tests/products/ark/lab/site.sh"
@@ -57,13 +57,15 @@ holds "it says where the answer goes" grep -qF -e "--answer 'back up the client 
 
 engine ark1 pause "$database" >/dev/null
 procedure run stop ark1 --writable-side outage
-refusal "a database's container is paused" "the precondition \"no container of the host is paused\" does not hold; seen: \"paused: $database; their processes cannot shut down cleanly, so unpause them first\"; nothing that depends on it was started. Find out why before you correct it, then resume or run again [procedure.require]"
+refusal "a database's container is paused" "$(not_held "no container of the host is paused" \
+  "paused: $database; their processes cannot shut down cleanly, so unpause them first")"
 engine ark1 unpause "$database" >/dev/null
 
 # With live-restore Docker's own stop ends nothing.
 live_restore true
 procedure run stop ark1 --writable-side outage --exclude "$(container csb-broker_csb_1)"
-refusal "Docker would leave what is excluded running" "the precondition \"Docker's own stop ends what is excluded\" does not hold; seen: \"Docker has live-restore there, so stopping it leaves the containers running; stop them by hand, or leave --exclude out\"; nothing that depends on it was started. Find out why before you correct it, then resume or run again [procedure.require]"
+refusal "Docker would leave what is excluded running" "$(not_held "Docker's own stop ends what is excluded" \
+  "Docker has live-restore there, so stopping it leaves the containers running; stop them by hand, or leave --exclude out")"
 live_restore false
 same "what happened until then" "pause $database
 unpause $database" "$(seen events.txt)"

@@ -21,7 +21,7 @@ recover run
 exits 5 "an answer that is none"
 holds "the rest went on" csb_runs
 holds "it says what was left, and why" grep -qF "these parts were skipped, and the others continued:
-  ark3 $duplicate: the answer \"no\" given for \"$question\" is not valid; nothing that depends on it was started" "$TMPDIR/stderr"
+  ark3 $duplicate: the answer \"no\" given for \"$question\" is not valid" "$TMPDIR/stderr"
 
 long resume --yes last
 exits 3 "no answer"

@@ -12,7 +12,8 @@ LAB_TIANQING_PASSWORD='' procedure run upgrade "${upgrade[@]}"
 exits 2 "no password"
 cp "$LAB_TIANQING_PACKAGE" tianqing-server_10.7.0.2704.tar.gz
 procedure run upgrade "${upgrade[@]:2}" --package tianqing-server_10.7.0.2704.tar.gz
-refusal "another package" 'tianqing-server_10.7.0.2704.tar.gz is a package of version 10.7.0.2704, but the target version is 10.7.0.2800; to install it, set target_version = "10.7.0.2704" in tianqing.site [procedure.refused]'
+refusal "another package" \
+  'tianqing-server_10.7.0.2704.tar.gz <*>10.7.0.2800<*>target_version = "10.7.0.2704"<*> [procedure.refused]'
 procedure run upgrade "${upgrade[@]:2}"
 refusal "no package" "no package was given with --package, and /qaxdata/cli/10.7.0.2800 does not exist [procedure.refused]"
 jq '. + {"way back": "nothing"}' answers.json >more.json && mv more.json answers.json

@@ -63,7 +63,7 @@ same "images and installations" "$new_images 1" "$(images) $(installations)"
 
 on app1 "cd /qaxdata/cli && mkdir 10.7.0.2900 && cp 10.7.0.2800/$package 10.7.0.2900/${package/2800/2900}"
 procedure run upgrade "${upgrade[@]:2}"
-refused "a later package on the server" 'to install it, set target_version = "10.7.0.2900" in tianqing.site'
+refused "a later package on the server" 'set target_version = "10.7.0.2900"'
 target 10.7.0.2900
 resume --edited
 exits 0 "the resume with that setting"

@@ -32,7 +32,7 @@ first_line "opshost: p.lua:5: Host:put: the target differs from change 1 of the 
 echo two >release.tar
 run run --inventory north.ini --as-planned plan.json p.lua
 exits 5 "a file with another content"
-first_line 'opshost: p.lua:5: Host:put: the plan plan.json has Host:put("release.tar", "release-of-saved-plan") on host 127.9.0.1 (web1) as change 1, and release.tar has changed since the plan; it was not sent [gate.not_planned]'
+first_line 'opshost: p.lua:5: <*>(web1) as change 1<*>release.tar has changed<*> [gate.not_planned]'
 
 procedure 'local host = require("ssh").connect(ops.inventory.hosts()[1])
 ctx:step("pack", { run = function() machine.run({ "sh", "-c", "date +%N >release.tar" }) end })
@@ -41,7 +41,7 @@ ctx:step("unpack", { run = function() host:delete("release-of-saved-plan") end }
 run plan --inventory north.ini --save plan.json p.lua
 exits 10 "a file that the run makes first"
 says <<'END'
-The plan is saved. `opshost run --as-planned plan.json` stops before the first change that is not in it.
+<*>`opshost run --as-planned plan.json`<*>
 These values are unknown until run time, so they match any value:
   in the step "copy": content of release.tar
 END

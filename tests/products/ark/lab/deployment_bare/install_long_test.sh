@@ -75,11 +75,10 @@ END
 
 on_machine ark2 docker rm -f "$writing" >/dev/null
 install run --steps middleware
-exits 5 "both are gone, and one has left its data"
-unequal="the precondition \"middleware/metadata databases/ark-metadb/both sides have the same databases\" does not hold; seen: \"$writing has information_schema, mysql, orders, performance_schema, sys; $reading has information_schema, mysql, performance_schema, sys\"; nothing that depends on it was started. Find out why before you correct it, then resume or run again"
-tells <<END
-$unequal [procedure.require]
-The run RUN on ark1 is not finished. To continue: opshost resume RUN
-END
+refusal "both are gone, and one has left its data" "$(not_held \
+  "middleware/metadata databases/ark-metadb/both sides have the same databases" \
+  "$writing has information_schema, mysql, orders, performance_schema, sys; $reading has information_schema, mysql, \
+performance_schema, sys")"
+holds "the run can be resumed" grep -qE 'on ark1 is not finished.* opshost resume [0-9-]+$' "$TMPDIR/stderr"
 same "the containers, which are where they were" "$(of_task)" "$(installed)"
 finish

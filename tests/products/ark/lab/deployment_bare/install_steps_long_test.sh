@@ -51,9 +51,8 @@ set_property metadb_password "$LAB_BARE_DATABASE_PASSWORD"
 # too_early STEP MISSING SEEN: SEEN is what each host lacks.
 too_early() {
   install run --steps "$1"
-  refused "$1 before $2" <<END
-the precondition "the step $2 was run before" does not hold; seen: "ark1: $3; ark2: $3; ark3: $3"; nothing that depends on it was started. Find out why before you correct it, then resume or run again [procedure.require]
-END
+  refusal "$1 before $2" "$(not_held "the step $2 was run before" "ark1: $3; ark2: $3; ark3: $3")"
+  same "changes" "" "$(changes_of last)"
 }
 
 too_early hosts trust "Host key verification failed."

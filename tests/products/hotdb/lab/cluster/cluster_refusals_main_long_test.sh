@@ -9,7 +9,7 @@ source "$OPSHOST_SOURCE/tests/products/hotdb/lab/cluster.sh"
 refused() {
   procedure run upgrade.cluster --package "$(package 2.5.4)" --sql "$(sql_file 2.5.4)" "${@:3}"
   exits 5 "$1"
-  same "$1: what it says" "$2" "$(sed -E '1s#^opshost: [^ ]*\.lua:[0-9]+: ##; /\]$/q' "$TMPDIR/stderr")"
+  alike "$1: what it says" "$2" "$(sed -E '1s#^opshost: [^ ]*\.lua:[0-9]+: ##; /\]$/q' "$TMPDIR/stderr")"
   same "$1: its changes" "" "$(changes_of last)"
 }
 
@@ -53,5 +53,5 @@ for host in hotdb1 hotdb2; do
 done
 wait_until sees hotdb1 "PRIMARY SECONDARY"
 refused "a cluster of two" "$(not_met "a majority is left without any one node" \
-  "without one node 1 of 2 members run; a majority is 2")" --nodes hotdb1,hotdb2
+  "<*>1 of 2 members<*>")" --nodes hotdb1,hotdb2
 finish

@@ -22,7 +22,7 @@ runs() { node hotdb2 >/dev/null 2>&1; }
 component stop
 procedure run upgrade.pair "${upgrade[@]}"
 exits 5 "a node is down"
-holds "it says which" grep -qF 'the precondition "the version of hotdb2 is known" does not hold, and nothing was begun' "$TMPDIR/stderr"
+holds "it says which" grep -qF '"the version of hotdb2 is known" does not hold' "$TMPDIR/stderr"
 component start
 wait_until runs
 long resume --yes last

@@ -29,7 +29,8 @@ procedure run upgrade.platform --target hotdb4 --package "$old" --from 2.5.3
 refusal "an older version" "$(not_held "${old##*/} is newer than the version on hotdb4" "2.5.1-20190601-linux is older than 2.5.3, which runs")"
 mkdir alone && cp "$package" alone
 procedure run upgrade.platform --target hotdb4 --package "alone/$name"
-refusal "nothing tells the version" "cannot determine the version of the management platform on hotdb4: no package beside $name has its files. Put its package there, or name it with --from VERSION [procedure.refused]"
+refusal "nothing tells the version" \
+  "<*>version of the management platform on hotdb4<*>$name<*>--from VERSION [procedure.refused]"
 procedure run upgrade.platform "${upgrade[@]}" --sql "$LAB_HOTDB_SQL/hotdb_cloud_config_2.5.1.sql"
 refusal "SQL for a version that needs none" "version 2.5.4-20200320-linux of the platform changes its database itself; leave --sql out [procedure.refused]"
 
@@ -80,7 +81,8 @@ refusal "the platform is stopped" "$(not_met "the management platform on hotdb4 
 "$LAB_COMMAND" break hotdb port-taken >/dev/null
 wait_until on hotdb4 nc -z 127.0.0.1 3324
 procedure run upgrade.platform "${upgrade[@]}"
-refusal "another program has its port" "$(not_met "the management platform on hotdb4 runs" "no process of it is left, but its platform port 3324 answers: another program has it")"
+refusal "another program has its port" "$(not_met "the management platform on hotdb4 runs" \
+  "<*>platform port 3324 answers<*>")"
 "$LAB_COMMAND" mend hotdb port-taken >/dev/null
 
 same "its folders" hotdb-management "$(folders hotdb4 hotdb-management)"

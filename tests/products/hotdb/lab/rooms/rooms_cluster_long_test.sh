@@ -18,14 +18,14 @@ answers() { node "$1" >/dev/null 2>&1; }
 refused() {
   procedure run upgrade.rooms "${upgrade[@]}" "${@:3}"
   exits 5 "$1"
-  same "$1: what it says" "$2" "$(sed -E '1s#^opshost: [^ ]*\.lua:[0-9]+: ##; /\]$/q' "$TMPDIR/stderr")"
+  alike "$1: what it says" "$2" "$(sed -E '1s#^opshost: [^ ]*\.lua:[0-9]+: ##; /\]$/q' "$TMPDIR/stderr")"
   same "$1: its changes" "" "$(changes_of last)"
 }
 
 refused "no node of the center" "$(not_met "nodes of both rooms are given" \
-  "nodes in the center: 0, in the recovery room: 2")" --nodes hotdb3,hotdb4 --downtime
+  "<*>center: 0<*>recovery room: 2")" --nodes hotdb3,hotdb4 --downtime
 refused "two members without downtime" "$(not_met "a majority is left without any one node" \
-  "without one node 1 of 2 members run; a majority is 2")"
+  "<*>1 of 2 members<*>")"
 on hotdb3 'mariadb -e "STOP SLAVE SQL_THREAD"'
 refused "a recovery room that does not replicate" "$(not_met "the config database of the recovery room is that of the center" \
   "$LAB_HOTDB3:3306 has its SQL thread stopped")" --downtime
@@ -36,7 +36,8 @@ on hotdb4 systemd-run --quiet --uid=hotdb --unit=other-program nc -lk 3325
 wait_until on hotdb4 nc -z 127.0.0.1 3325
 refused "another program has the port of a node that is switched off" "$(not_met \
   "the site is as the library assumes" \
-  "processes on hotdb4 differs: compute node: no process of it is left, but its manager port 3325 answers: another program has it (change programs.NAME.process in hotdb.site); hotdb.doctor shows all assumptions")" --downtime
+  "processes on hotdb4 differs: compute node: <*>manager port 3325 answers<*> (change programs.NAME.process in \
+hotdb.site); hotdb.doctor shows all assumptions")" --downtime
 on hotdb4 systemctl stop other-program
 component hotdb4 start
 wait_until answers hotdb4

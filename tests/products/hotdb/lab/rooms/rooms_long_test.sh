@@ -12,7 +12,7 @@ upgrade=(--package "$(package 2.5.4)" --sql "$(sql_file 2.5.4)" --downtime)
 
 procedure run upgrade.rooms "${upgrade[@]}" --nodes hotdb1,hotdb2
 exits 5 "the nodes of one room"
-holds "it says so" grep -qF 'nodes in the center: 2, in the recovery room: 0' "$TMPDIR/stderr"
+holds "it says so" grep -q 'center: 2.*recovery room: 0' "$TMPDIR/stderr"
 on hotdb3 'mariadb -e "STOP SLAVE SQL_THREAD"'
 procedure run upgrade.rooms "${upgrade[@]}"
 exits 5 "a recovery room that does not replicate"

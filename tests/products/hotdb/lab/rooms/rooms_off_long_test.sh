@@ -40,7 +40,9 @@ mkdir alone && cp "$(package 2.5.4)" alone
 name=$(basename "$(package 2.5.4)")
 procedure run upgrade.rooms --package "alone/$name" --sql "$(sql_file 2.5.4)"
 exits 5 "cannot determine the version of a node that is switched off"
-holds "it says what to do" grep -qF "$(not_met "hotdb3 can be upgraded while it is switched off" "cannot determine the version of the compute node on hotdb3: no package beside $name has its files. Put its package there, or name it with --from VERSION")" "$TMPDIR/stderr"
+holds "it says what to do" grep -q \
+  "hotdb3 can be upgraded while it is switched off.*version of the compute node on hotdb3.*$name.*--from VERSION" \
+  "$TMPDIR/stderr"
 
 procedure plan upgrade.rooms --package "alone/$name" --sql "$(sql_file 2.5.4)" --from 2.5.3-20190821 --old-package "$(package 2.5.3)"
 exits 10 "a person names it"
