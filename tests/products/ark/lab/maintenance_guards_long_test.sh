@@ -62,22 +62,26 @@ stop_is_refused() {
 
 engine ark2 stop swarm-manager >/dev/null
 stop_is_refused "a second Swarm manager is down" \
-  "$(not_held "Swarm's managers run without the host" "without ark1 Swarm managers run on ark3 (down: ark2); 2 are needed")"
+  "$(not_held "Swarm's managers run without the host" \
+    "without ark1 Swarm managers run on ark3 (down: ark2); 2 are needed")"
 engine ark2 start swarm-manager >/dev/null
 
 on_machine ark2 systemctl stop zookeeper
 stop_is_refused "Swarm's ZooKeeper would lose its quorum" \
-  "$(not_held "Swarm's ZooKeeper is whole without the host" "without it 1 of 3 servers serve (not: $LAB_ARK2:2181 (unreachable)); 2 are needed")"
+  "$(not_held "Swarm's ZooKeeper is whole without the host" \
+    "without it 1 of 3 servers serve (not: $LAB_ARK2:2181 (unreachable)); 2 are needed")"
 on_machine ark2 systemctl start zookeeper
 
 engine ark3 stop "$(container zk_middleWare_3)" >/dev/null
 stop_is_refused "the middleware's ZooKeeper would lose its quorum" \
-  "$(not_held "the middleware's ZooKeeper is whole without the host" "without it 1 of 3 servers serve (not: 10.96.14.23:2188 (unreachable)); 2 are needed")"
+  "$(not_held "the middleware's ZooKeeper is whole without the host" \
+    "without it 1 of 3 servers serve (not: 10.96.14.23:2188 (unreachable)); 2 are needed")"
 engine ark3 start "$(container zk_middleWare_3)" >/dev/null
 
 "$LAB_COMMAND" break ark replication-stopped >/dev/null
 stop_is_refused "the side that stays is broken" \
-  "$(not_held "the other side of dbpaas-metadb_minidbpaas is well" "ark3/$(container dbpaas-metadb_minidbpaas_2): it has its SQL thread stopped")"
+  "$(not_held "the other side of dbpaas-metadb_minidbpaas is well" \
+    "ark3/$(container dbpaas-metadb_minidbpaas_2): it has its SQL thread stopped")"
 "$LAB_COMMAND" mend ark replication-stopped >/dev/null
 
 # Behind by as much as the applier is told to wait.
@@ -91,7 +95,8 @@ for verb in plan run; do
   procedure "$verb" stop ark1 --writable-side outage
   without_lag
   refused "$verb, the side that stays is behind" \
-    "$(not_held "the other side of dbpaas-metadb_minidbpaas is well" "ark3/$(container dbpaas-metadb_minidbpaas_2): it is N s behind")"
+    "$(not_held "the other side of dbpaas-metadb_minidbpaas is well" \
+      "ark3/$(container dbpaas-metadb_minidbpaas_2): it is N s behind")"
 done
 unwatch
 sql ark3 dbpaas-metadb_minidbpaas_2 "STOP SLAVE; CHANGE MASTER TO MASTER_DELAY = 0; START SLAVE"
@@ -99,7 +104,8 @@ sql ark1 dbpaas-metadb_minidbpaas_1 "DELETE FROM lab.note WHERE id = 77"
 
 "$LAB_COMMAND" break ark broker-down >/dev/null
 stop_is_refused "the group's other broker is not listed" \
-  "$(not_held "another broker of the group of $(container middleware-mq-deploy-broker_mq_2) is listed" "other brokers of ark-cluster/broker-a: none")" ark3
+  "$(not_held "another broker of the group of $(container middleware-mq-deploy-broker_mq_2) is listed" \
+    "other brokers of ark-cluster/broker-a: none")" ark3
 "$LAB_COMMAND" mend ark broker-down >/dev/null
 
 image=$(engine ark1 inspect -f '{{.Config.Image}}' "$(container csb-broker_csb_1)")

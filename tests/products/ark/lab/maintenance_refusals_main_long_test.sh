@@ -65,7 +65,8 @@ engine ark1 unpause "$database" >/dev/null
 live_restore true
 procedure run stop ark1 --writable-side outage --exclude "$(container csb-broker_csb_1)"
 refusal "Docker would leave what is excluded running" "$(not_held "Docker's own stop ends what is excluded" \
-  "Docker has live-restore there, so stopping it leaves the containers running; stop them by hand, or leave --exclude out")"
+  "Docker has live-restore there, so stopping it leaves the containers running; stop them by hand, or leave \
+--exclude out")"
 live_restore false
 same "what happened until then" "pause $database
 unpause $database" "$(seen events.txt)"

@@ -21,7 +21,7 @@ recover plan
 exits 0 "its plan"
 recover run --target 10.96.14.64
 exits 0 "a container that is well, by its address"
-alike stdout "$csb on ark1 was left alone<*>50 containers<*>--force restart" "$(cat "$TMPDIR/stdout")"
+prints "$csb on ark1 was left alone, because no fault was found: 50 containers were checked. If its alarm stays, run this again with --force restart"
 recover run --target 10.96.14.250
 exits 5 "an address of nobody"
 holds "it says so" grep -qF "no host or container of the site has the name or address 10.96.14.250 [procedure.refused]" "$TMPDIR/stderr"
