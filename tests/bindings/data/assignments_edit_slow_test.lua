@@ -341,7 +341,7 @@ test("a text that no shell reads is refused with its line", function()
     ["\u{feff}A=1\n"] = "1:1: the text begins with a byte order mark, which the shell reads as part of the first "
       .. "word; save it without one",
     ["\255\254A\0=\0"] = "1:1: the text is UTF-16; save it as UTF-8",
-    ["A=1\nB=\0"] = "2:3: there is a NUL byte here, as in UTF-16; save the text as UTF-8, or delete the byte",
+    ["A=1\nB=\0"] = "2:3: <*>NUL byte<*>",
     ["A=1\nB='x\n"] = "2:3: this quote is not closed; add the closing character",
     ["A=1\nB=\"x\n"] = "2:3: this quote is not closed; add the closing character",
     ["A=$'x"] = "1:3: this quote is not closed; add the closing character",

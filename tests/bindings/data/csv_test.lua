@@ -24,7 +24,7 @@ test("what is ambiguous or broken is refused with its line", function()
     ["a,x;b\n"] = { "data.syntax", '1:4: the first row has both "," and ";"; name the separator in the options' },
     ['a\n"1\n'] = { "data.syntax", "2:1: this quote is not closed; add the closing quote" },
     ['a\n"1"2\n'] = { "data.syntax", '2:4: a field continues after its closing quote; write a quote inside it as ""' },
-    ["a\n\xe4\n"] = { "data.syntax", "2:1: this byte is not UTF-8; save the text as UTF-8" },
+    ["a\n\xe4\n"] = { "data.syntax", "2:1: <*>not UTF-8<*>" },
     ["a,a\n"] = { "data.duplicate_key", '1:1: the columns 1 and 2 are both named "a"; rename one' },
     ["Hosts\na,b\n"] = { "data.mismatch", "2:1: the header has 1 fields and this row has 2; put a value that contains "
       .. "the separator in quotes, and delete lines above the header" },

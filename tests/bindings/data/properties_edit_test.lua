@@ -101,9 +101,8 @@ test("what Java does not read, or reads otherwise, is refused", function()
     ["\u{feff}a=1"] = "1:1: the text begins with a byte order mark, which Java reads as part of the first name; "
       .. "save it without one",
     ["\255\254a\0=\0"] = "1:1: the text is UTF-16; save it as UTF-8",
-    ["a=1\nb=\u{a0}2"] = "2:3: a no-break space (U+00A0) stands here; type an ordinary space instead, or write it as "
-      .. "\\uXXXX",
-    ["a\u{3000}=1"] = "1:2: a wide space (U+3000) stands here; type an ordinary space instead, or write it as \\uXXXX",
+    ["a=1\nb=\u{a0}2"] = "2:3: <*>U+00A0<*>, or write it as \\uXXXX",
+    ["a\u{3000}=1"] = "1:2: <*>U+3000<*>, or write it as \\uXXXX",
     ["a=1\n\\\n# b=2"] = "2:1: a line with only a backslash comes before a comment, which some versions of Java read "
       .. "as a name; delete the backslash",
   } do

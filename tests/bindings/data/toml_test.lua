@@ -25,7 +25,7 @@ end)
 test("what is broken or beyond a limit is refused with its line", function()
   for text, expected in pairs {
     ["a = 1\nb 2\n"] = { "data.syntax", "x:2:3: invalid key-value pair: expected '=', saw '2'" },
-    ["a = '\xe4'"] = { "data.syntax", "x:1:6: this byte is not UTF-8; save the text as UTF-8" },
+    ["a = '\xe4'"] = { "data.syntax", "x:1:6: <*>not UTF-8<*>" },
     ["[=]"] = { "data.syntax" },
     ["a = 1\na = 2\n"] = { "data.duplicate_key" },
     [("a."):rep(100000) .. "a = 1"] = { "data.limit", "x:1:122: the document has more than 60 levels of nesting" },

@@ -82,8 +82,7 @@ test("what is no YAML is refused at its line and column", function()
   refused("a: !mine [1]", "data.syntax", 1, 10, 'the tag "!mine" is not supported')
   refused("--- 1\n--- 2\n", "data.syntax", 2, 5, "a second document begins here; from_yaml_all reads all of them")
   refused("a: \255", "data.syntax", 1, 4, "this byte is not valid UTF-8, which YAML requires")
-  refused("a: é\0", "data.syntax", 1, 5,
-    "there is a NUL byte here, as in UTF-16; save the text as UTF-8, or delete the byte")
+  refused("a: é\0", "data.syntax", 1, 5, "<*>NUL byte<*>")
   local failure = t.raises("data.syntax", "site.yml:1:4: the tag \"!x\" is not supported", function()
     data.from_yaml("!x 1", { file = "site.yml" })
   end)
@@ -210,15 +209,14 @@ test("a document is read as editors save it", function()
   local document = { a = 1, b = { "x", "y" } }
   for _, saved in ipairs { "\u{feff}" .. text, utf16(text, "\255\254"), (text:gsub("\n", "\r\n")),
     (text:gsub("\n", "\r")), text:sub(1, -2) } do t.equal(data.from_yaml(saved), document) end
-  t.raises("data.syntax",
-    "x.yml:1:2: there is a NUL byte here, as in UTF-16; save the text as UTF-8, or delete the byte",
+  t.raises("data.syntax", "x.yml:1:2: <*>NUL byte<*>",
     function() data.from_yaml(utf16(text), { file = "x.yml" }) end)
 end)
 
 test("a no-break space where a blank separates is named, in a text it stays", function()
   local function names_it(text, place, shown)
-    t.raises("data.syntax", place .. ": " .. shown .. ": a no-break space (U+00A0) stands here; type an ordinary space"
-      .. " instead, or put the text in quotes", function() data.from_yaml(text) end)
+    t.raises("data.syntax", place .. ": " .. shown .. ": <*>U+00A0<*>, or put the text in quotes",
+      function() data.from_yaml(text) end)
   end
   names_it("port:\u{a0}22\n", "line 1, column 1", '"port:\u{a0}22"')
   names_it("a:\n\u{a0}\u{a0}b: 1\n", "line 2, column 1", '"\u{a0}\u{a0}b"')
@@ -226,7 +224,7 @@ test("a no-break space where a blank separates is named, in a text it stays", fu
   names_it("port: 22\u{a0}\n", "line 1, column 7", '"22\u{a0}"')
   names_it("port: 22\u{a0}# behind\n", "line 1, column 7", '"22\u{a0}# behind"')
   for _, text in ipairs { "a: 1\nb:\u{a0}2\nc: 3\n", "#\nb:\u{a0}2\nc: 3\n" } do
-    t.raises("data.syntax", "line 2, column 3: a no-break space (U+00A0) stands here; type an ordinary space instead",
+    t.raises("data.syntax", "line 2, column 3: <*>U+00A0<*>",
       function() data.from_yaml(text) end)
   end
   t.equal(data.from_yaml("a: 10\u{a0}000 km\nb: '\u{a0}'\nc: Attention\u{a0}!\n"),

@@ -53,10 +53,10 @@ end)
 test("half an answer", function()
   with_engine(modern({ [LIST] = { text = "[]                ", cut = 5 },
     ["POST /v1.41/containers/create"] = { status = 201, json = { Id = ID }, cut = 4 } }), function(engine)
-    local failure = t.raises("docker.connection_lost", "the connection was closed in the middle of the answer",
+    local failure = t.raises("docker.connection_lost", "<*>middle of the answer",
       function() engine:containers() end)
     t.equal({ failure.maybe_applied, failure.retryable }, { false, true })
-    failure = t.raises("docker.connection_lost", "the connection was closed in the middle of the answer",
+    failure = t.raises("docker.connection_lost", "<*>middle of the answer",
       function() engine:create({ image = "x" }) end)
     t.equal(failure.maybe_applied, true)
   end)

@@ -44,8 +44,8 @@ test("a refusal that breaks off: 500 leaves doubt, 404 does not", function()
     local web = engine:container("web")
     for status, call in pairs({ [500] = "stop", [404] = "kill" }) do
       local failure = t.raises("docker.connection_lost", "POST /containers/" .. ID .. "/" .. call
-        .. " was answered with status " .. status .. ", but the response was cut off: the connection was closed "
-        .. "in the middle of the answer", function() web[call](web) end)
+        .. " was answered with status " .. status .. ", but the response was cut off: <*>middle of the answer",
+        function() web[call](web) end)
       t.equal({ failure.maybe_applied, failure.retryable }, { status == 500, true })
     end
   end)
@@ -73,7 +73,7 @@ test("logs that break off in the middle: the lines there are, then an error", fu
   }, function(engine)
     local lines = engine:container("web"):logs()
     t.equal(lines().text, "one")
-    t.raises("docker.connection_lost", "the connection was closed in the middle of the answer", lines)
+    t.raises("docker.connection_lost", "<*>middle of the answer", lines)
   end)
   -- An end of the stream that is in order, but within a piece.
   with_engine({

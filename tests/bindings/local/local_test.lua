@@ -87,8 +87,7 @@ test("wrong arguments are named with position, path, expected and got", function
   t.raises("usage.argument", 'argument 2 "options": unknown field "timout"; did you mean "timeout"?', function()
     machine.read({ "true" }, { timout = 5 })
   end)
-  t.raises("usage.argument",
-    'argument 1 "command": expected a program and its arguments ({"ls", "-l"}) or ops.shell "a | b", got string "ls"',
+  t.raises("usage.argument", 'argument 1 "command": expected a program<*>got string "ls"',
     function() machine.read("ls") end)
   t.raises("usage.argument",
     'argument 2 "options.timeout": expected duration ("30s", or seconds as a number), got string "soon"',

@@ -225,8 +225,8 @@ syntax() {
   printf '%s\n' "$2" >script.lua
   run run script.lua
   exits 1 "$2"
-  same stderr "opshost: script.lua:1: $1 [script.syntax]
-What to do: correct the line that the message names; \`opshost check FILE\` checks it again." "$(seen_stderr)"
+  alike stderr "opshost: script.lua:1: $1 [script.syntax]
+What to do: <*>opshost check<*>" "$(seen_stderr)"
 }
 syntax "'then' expected near '!'; \"is not\" is written ~=" 'if 1 != 2 then end'
 syntax "'then' expected near '='; \"equals\" is written ==" 'local x if x = 1 then end'

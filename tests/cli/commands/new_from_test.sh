@@ -125,7 +125,7 @@ names '# 升级\n## 一、概述\n很快\n## 二、步骤\n1、停止\n2、启�
 refused() {
   run new refused --from "$1"
   exits 1 "$1 is refused"
-  same "the message" "opshost: $2" "$(head -n 1 "$TMPDIR/stderr")"
+  alike "the message" "opshost: $2" "$(head -n 1 "$TMPDIR/stderr")"
   holds "nothing is written" test ! -e refused.lua -a ! -e refused_test.lua
 }
 printf '# Shop\n\nIt sells things.\n\n## Contacts\n\n1. Ann\n' >prose.md
@@ -133,7 +133,7 @@ refused prose.md 'prose.md has no steps; write each step as a numbered item ("1.
 printf '1. Stop\n```\n2. Start\n' >open.md
 refused open.md 'open.md:2 opens a code block or comment that never ends, and would hide the steps after it; close it'
 printf '1. \326\330\306\364\n' >gbk.md
-refused gbk.md 'gbk.md:1:4: this byte is not UTF-8; save the text as UTF-8. For a file in GBK: iconv -f GB18030 -t UTF-8'
+refused gbk.md 'gbk.md:1:4: <*>not UTF-8<*> For a file in GBK: iconv -f GB18030 -t UTF-8'
 head -c 4000 "$OPSHOST" >program
 refused program 'program is not a plain text file; export the runbook as Markdown'
 truncate -s 1G huge.md

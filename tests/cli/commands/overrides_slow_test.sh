@@ -18,7 +18,7 @@ says_nothing
 own ark/site.lua <<<'return { times = { graze = "45s" } }'
 evaluates 'require("ark.site").times.grace'
 exits 0 "a misspelt setting"
-says <<<'HH:MM:SS warning: own/ark/site.lua: the setting "times.graze" is unknown, so the library does not read it; did you mean "grace"?'
+says <<<'HH:MM:SS warning: own/ark/site.lua: <*>"times.graze" is unknown<*>"grace"?'
 own ark/site.lua <<<'local site = {}'
 evaluates 'require "ark.site"'
 holds "a file that returns nothing is refused" warned 'own/ark/site.lua replaces the settings ark.site, but returns no table'

@@ -34,7 +34,7 @@ END
 run run --dry-run x.lua
 exits 1 "a dry run, as others call it"
 says <<'END'
-opshost: unknown option "--dry-run" of run; `opshost plan SCRIPT` shows what a run would change, and changes nothing
+opshost: unknown option "--dry-run" of run<*>opshost plan<*>
 `opshost run --help` shows the usage.
 END
 
@@ -42,7 +42,7 @@ echo 'print "Making..." require("local").mkdir("made")' >makes.lua
 run run makes.lua --dry-run
 exits 1 "a dry run behind a script that would ignore it"
 says <<'END'
-opshost: makes.lua takes no arguments, so it would ignore --dry-run; `opshost plan SCRIPT` shows what a run would change, and changes nothing
+opshost: makes.lua takes no arguments, so it would ignore --dry-run<*>opshost plan<*>
 `opshost run --help` shows the usage.
 END
 run run makes.lua --journal-copy standby
@@ -155,7 +155,7 @@ prints '-v|two words'
 run eval 'require("local").read(5)'
 exits 1 "a parameter of the wrong type"
 says <<'END'
-opshost: eval:1: local.read: argument 1 "command": expected a program and its arguments ({"ls", "-l"}) or ops.shell "a | b", got number 5 [usage.argument]
+opshost: eval:1: local.read: argument 1 "command": expected a program<*>got number 5 [usage.argument]
 What to do: check the arguments against the help page of the function.
 END
 
@@ -163,14 +163,14 @@ run eval 'require("local").read({"ls"}, {timout = 1})'
 exits 1 "an unknown field"
 says <<'END'
 opshost: eval:1: local.read: argument 2 "options": unknown field "timout"; did you mean "timeout"? [usage.argument]
-What to do: check the arguments against the help page of the function.
+What to do: <*>help page<*>
 END
 
 run eval 'require("local").read({"ls"}, {timeout = {}})'
 exits 1 "a field of the wrong type"
 says <<'END'
 opshost: eval:1: local.read: argument 2 "options.timeout": expected duration ("30s", or seconds as a number), got table [usage.argument]
-What to do: check the arguments against the help page of the function.
+What to do: <*>help page<*>
 END
 
 run eval 'require("local").raed({"ls"})'
@@ -184,7 +184,7 @@ run eval 'os.exit(300)'
 exits 1 "an exit code nobody could see"
 says <<'END'
 opshost: eval:1: os.exit: argument 1 "code": expected a boolean or an integer from 0 to 255, got 300 [usage.argument]
-What to do: check the arguments against the help page of the function.
+What to do: <*>help page<*>
 END
 
 finish

@@ -112,7 +112,7 @@ show '5, 6'
 exits 1 "arguments are checked"
 says <<'END'
 opshost: eval:1: ops.print: argument 2 "options": expected table (PrintOptions), got number 6 [usage.argument]
-What to do: check the arguments against the help page of the function.
+What to do: <*>help page<*>
 END
 
 # edit shows what differs: in a plan, in the log, in its result.

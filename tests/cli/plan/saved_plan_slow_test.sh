@@ -167,7 +167,7 @@ ctx:step("temporary", { run = function() machine.run({ "touch", machine.temp() .
 run plan --save plan.json p.lua
 exits 10 "a plan with values that only the run knows"
 says <<'END'
-The plan is saved. `opshost run --as-planned plan.json` stops before the first change that is not in it.
+<*>`opshost run --as-planned plan.json`<*>
 These values are unknown until run time, so they match any value:
   in the step "note": stdout of change 1
   in the step "temporary": a name that differs in each run

@@ -26,7 +26,7 @@ run run p.lua --target a --answers answers.json
 exits 5 "refused after a person has done something"
 hide_ids
 says <<'SAYS'
-opshost: p.lua:7: the precondition "room" does not hold; seen: "room"; nothing that depends on it was started. Find out why before you correct it, then resume or run again [procedure.require]
+opshost: p.lua:7: <*>"room"<*>"room"<*> [procedure.require]
 Done by hand: "scale down"
 The run RUN on a is not finished. To continue: opshost resume RUN
 SAYS

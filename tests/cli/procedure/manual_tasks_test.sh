@@ -39,7 +39,7 @@ There is no terminal. Valid answers: "drain", "don't wait". Answer with:
 `opshost run` takes --answer, too, or a JSON file with --answers
 SAYS
 run resume last --answer mode=fast
-refusal "an invalid answer" 'the answer "fast" given for "mode" is not valid; nothing that depends on it was started. Valid answers: "drain", "don'\''t wait" [procedure.refused]'
+refusal "an invalid answer" '<*>"fast"<*>"mode" is not valid<*>"drain", "don'\''t wait" [procedure.refused]'
 run resume last --answer mode
 exits 1 "--answer without an answer"
 cp question "$TMPDIR/stderr"

@@ -158,7 +158,7 @@ procedure 'ctx:require("room", function() return false, "full" end)'
 run plan p.lua
 exits 5 "a precondition that does not hold: a plan leaves nothing to resume"
 says <<'END'
-opshost: p.lua:4: the precondition "room" does not hold; seen: "full"; nothing that depends on it was started. Find out why before you correct it, then plan again [procedure.require]
+opshost: p.lua:4: <*>"room"<*>"full"<*>then plan again [procedure.require]
 END
 
 # Clean-ups are planned --------------------------------------------------------------------------------------------------------

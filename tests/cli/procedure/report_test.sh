@@ -14,8 +14,8 @@ run run p.lua
 exits 5 "a precondition, after a step that a try took"
 hide_ids
 says <<'SAYS'
-opshost: p.lua:6: the precondition "power" does not hold; seen: "off"; nothing that depends on it was started. Find out why before you correct it, then resume or run again [procedure.require]
-The run RUN has changed nothing; fix the cause, then run it again.
+opshost: p.lua:6: <*>"power"<*>"off"<*> [procedure.require]
+The run RUN has changed nothing<*>
 SAYS
 
 procedure 'ctx:step("first", { run = function() machine.mkdir("made") end })

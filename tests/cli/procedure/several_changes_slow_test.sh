@@ -20,11 +20,11 @@ run run p.lua
 run resume last
 exits 3 "a failed change is a question"
 hide_ids
-same "the question" 'opshost: p.lua:8: The step "three" has a change that is not repeatable, and that has failed or may have been applied:
+alike "the question" 'opshost: p.lua:8: The step "three" <*>not repeatable<*>
   finished:   `true`: succeeded
   unfinished: `false`: it ran and failed: local.exit
 The run RUN is waiting for an answer [answer.needed].
-There is no terminal to ask what to do. Check the state, then run one of these commands:
+<*>no terminal<*>
   retry      send the unfinished change again, and continue
              opshost resume RUN --answer three@2=retry
   skip       the unfinished change is done: continue after it

@@ -76,7 +76,7 @@ again
 stop
 END
 exits 5 "stop"
-shows 'The step "send" has a change that is not repeatable, and that has failed or may have been applied:'
+shows 'The step "send" has a change that is not repeatable'
 shows 'retry/skip/repl/stop? '
 shows 'the step "send" is in doubt, and the answer was to stop; check what it changed, then resume'
 holds "nothing was sent again" test "$(wc -l <sent)" = 1

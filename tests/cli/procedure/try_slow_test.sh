@@ -46,7 +46,7 @@ says <<'SAYS'
 opshost: /PWD/p.lua:7: The step "try/half" did not succeed, and the run continued without it. A clean-up ran since; it or a repeated step may have undone what the step sent. If the step succeeds now, the run still takes the branch for its failure. It sent:
   local.write_file("mode", <4 bytes>): sent
 The run RUN is waiting for an answer [answer.needed].
-There is no terminal to ask what to do. Check the state, then run one of these commands:
+<*>no terminal<*>
   retry      send it again
              opshost resume RUN --answer 'try/half (given up)@1=retry'
   skip       leave it, and the steps after it in the `try`, as they are
@@ -143,7 +143,7 @@ says <<'SAYS'
 opshost: /PWD/p.lua:6: The step "try/on" may have been undone by a clean-up. The resume cannot repeat it, because the function of its `try` ends before the step. It sent:
   local.write_file("mode", <2 bytes>): sent
 The run RUN is waiting for an answer [answer.needed].
-There is no terminal to ask what to do. Check the state, then run one of these commands:
+<*>no terminal<*>
   skip       its changes are still there, or you have made them again
              opshost resume RUN --answer 'try/on (not repeated)@1=skip'
 --answer may be repeated

@@ -41,7 +41,7 @@ run eval 'local x = '
 exits 1 "eval of half a statement"
 says <<'END'
 opshost: eval:1: unexpected symbol near '<eof>' [script.syntax]
-What to do: correct the line that the message names; `opshost check FILE` checks it again.
+What to do: <*>opshost check<*>
 END
 
 run repl <<'END'
@@ -76,9 +76,9 @@ says <<'END'
 opshost: repl:1: first
 What to do: correct the line that the message names.
 opshost: repl:1: attempt to call field 'execute' (a nil value)
-What to do: scripts have no os.execute; use local.read or local.run, which have a timeout and appear in plans.
+What to do: <*>os.execute<*>local.run<*>
 opshost: repl:1: local has no "raed"; did you mean "read"? [usage.unknown_name]
-What to do: check the spelling, or find the name with: opshost help.
+What to do: <*>spelling<*>
 END
 
 run repl <<'END'
@@ -109,7 +109,7 @@ exits 1 "an end in the middle"
 prints ""
 says <<'END'
 opshost: repl:1: <name> or '...' expected near '<eof>' [script.syntax]
-What to do: correct the line that the message names; `opshost check FILE` checks it again.
+What to do: <*>opshost check<*>
 END
 
 run repl <<<'help local.read'

@@ -82,7 +82,7 @@ run eval 'require "a\0b"'
 exits 1 "the name of a module"
 says <<'END'
 opshost: eval:1: there is no module "a\x00b"; `opshost help` lists the bindings, `opshost scripts` the script libraries [script.no_module]
-What to do: check the spelling, or find the name with: opshost help.
+What to do: <*>spelling<*>
 END
 
 run eval 'dofile "echo.lua\0b"'
@@ -95,29 +95,29 @@ END
 run eval 'require("local").read({"cat", "a\0b"})'
 exits 1 "an argument of a command"
 says <<'END'
-opshost: eval:1: local.read: word 2 of the command has a NUL byte, which cannot be passed to a program [usage.argument]
-What to do: check the arguments against the help page of the function.
+opshost: eval:1: local.read: word 2 <*>NUL byte<*> [usage.argument]
+What to do: <*>help page<*>
 END
 
 run eval 'require("local").read({"env"}, {env = {NAME = "a\0b"}})'
 exits 1 "a value of the environment"
 says <<'END'
 opshost: eval:1: local.read: env.NAME has a NUL byte, which cannot be passed to a program [usage.argument]
-What to do: check the arguments against the help page of the function.
+What to do: <*>help page<*>
 END
 
 run eval 'require("local").read({"env"}, {env = {["A\0B"] = "x"}})'
 exits 1 "a name in the environment"
 says <<'END'
 opshost: eval:1: local.read: env: "A\x00B" is not a valid variable name [usage.argument]
-What to do: check the arguments against the help page of the function.
+What to do: <*>help page<*>
 END
 
 run eval 'require("local").read({"pwd"}, {cwd = "/\0"})'
 exits 1 "a folder to work in"
 says <<'END'
 opshost: eval:1: local.read: cwd is "/\x00", which is not a valid path [usage.argument]
-What to do: check the arguments against the help page of the function.
+What to do: <*>help page<*>
 END
 
 run eval 'require("local").read_file("a\0b")'

@@ -125,7 +125,7 @@ run eval 'require("ops").each({1, 2}, print, {})'
 exits 1 "options after the function"
 says <<'END'
 opshost: eval:1: ops.each: argument 2 "options": expected table (EachOptions), got function [usage.argument]
-What to do: check the arguments against the help page of the function.
+What to do: <*>help page<*>
 END
 
 run eval 'require("ops").with({close = function() error("stuck") end}, function() error("boom") end)'

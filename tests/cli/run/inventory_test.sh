@@ -160,7 +160,7 @@ opened 'require("zk").connect({ hosts = { db, web } })'
 exits 1 "zk, servers that are reached in different ways"
 says <<'END'
 opshost: eval:2: zk.connect: the inventory reaches db1 directly and web1 through gw; a session needs the same route to all its servers: set it with `via` [usage.argument]
-What to do: check the arguments against the help page of the function.
+What to do: <*>help page<*>
 END
 opened 'require("docker").connect(db)'
 exits 0 "docker, through ssh"

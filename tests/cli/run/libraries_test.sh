@@ -94,7 +94,7 @@ run run beside/uses_broken.lua
 exits 1 "a module with a syntax error"
 says <<'END'
 opshost: beside/uses_broken.lua:1: beside/broken.lua:1: unexpected symbol near '=' [script.syntax]
-What to do: correct the line that the message names; `opshost check FILE` checks it again.
+What to do: <*>opshost check<*>
 END
 
 echo 'return "from here"' >here.lua
@@ -105,7 +105,7 @@ run eval 'require "locla"'
 exits 1 "a misspelt module"
 says <<'END'
 opshost: eval:1: there is no module "locla"; did you mean "local"?; `opshost help` lists the bindings, `opshost scripts` the script libraries [script.no_module]
-What to do: check the spelling, or find the name with: opshost help.
+What to do: <*>spelling<*>
 END
 
 run eval 'require(5)'

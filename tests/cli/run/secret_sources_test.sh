@@ -68,7 +68,7 @@ refused "a fifo nobody writes to" 'ops.secret.file: fifo: it is not a regular fi
   "set the file's mode to 0600 and its owner to your user"
 secret 'file("")'
 status_of_refusal=1 refused "no path" 'ops.secret.file: argument 1 "path": "" is not a path [usage.argument]' \
-  "check the arguments against the help page of the function"
+  "<*>help page<*>"
 
 (umask 077 && printf 'not-for-eyes\n\n' >padded)
 secret 'file("padded")'

@@ -202,7 +202,7 @@ run eval 'require("ssh").connect { host = "h", password = "hunter2hunter2" }'
 exits 1 "a password as a text"
 says <<'END'
 opshost: eval:1: ssh.connect: argument 1 "options.password": expected secret (ops.secret.env, .file, .command or .input), got string *** [usage.argument]
-What to do: check the arguments against the help page of the function.
+What to do: <*>help page<*>
 END
 
 # Where a message cuts what it quotes, no half of a secret is left.

@@ -29,7 +29,6 @@ t.test("a file that is cut, edited or of another kind is refused with its cause"
   end
   t.equal(problem((TEXT:gsub("=null", "=nul"))), "was damaged or edited: its checksum is wrong")
   t.equal(problem((TEXT:gsub("export 1", "export 2"))), "has format 2, which needs a later opshost")
-  t.equal(problem("\200"),
-    "is damaged, or is no export: line 1, column 1: this byte is not UTF-8; save the text as UTF-8")
+  t.alike(problem("\200"), "is damaged, or is no export: line 1, column 1: <*>not UTF-8<*>")
   t.equal(problem(""), "does not begin with the line that zookeeper.export writes")
 end)

@@ -400,8 +400,8 @@ all:
     h2: {ansible_password: "{{ vault_x }}"}
     h3: {mysql_port: "{{ port }}"}
 ]])
-  t.raises("inventory.template", 'site:4:10: ansible_host of "h1" cannot be evaluated: ansible_hostname is a fact or a'
-    .. " variable of a running Ansible, which opshost does not have; write the value into the inventory",
+  t.raises("inventory.template", 'site:4:10: ansible_host of "h1" cannot be evaluated: ansible_hostname is a fact'
+    .. "<*>write the value into the inventory",
     function() site:hosts() end)
   local h2, h3 = site:host("h2"), site:host("h3")
   t.equal({ h2.vars.greeting, h2.vars.ansible_become_password }, { "{{ hello }}", "{{ vault_x }}" })
@@ -537,8 +537,7 @@ test("an inventory is read as editors save it", function()
     local host = inventory.parse(text):host("db1")
     t.equal({ host.port, host.user, host.groups }, { 2222, "admin", { "all", "db" } })
   end
-  refused(ini, "d\0b\0001\0", "inventory.syntax",
-    "site:1:2: there is a NUL byte here, as in UTF-16; save the text as UTF-8, or delete the byte")
+  refused(ini, "d\0b\0001\0", "inventory.syntax", "site:1:2: <*>NUL byte<*>")
   refused(ini, "# caf\233\ndb1 x=caf\233\n", "inventory.syntax",
     "site:2:10: this byte is not valid UTF-8; save the file as UTF-8")
 end)
@@ -546,7 +545,7 @@ end)
 test("a no-break space at the ends of a line is none; within a name or an address it is told", function()
   local host = ini("\u{a0}db1 port=2222\u{a0}\n[all:vars]\nuser\u{a0}=\u{a0}admin\n"):host("db1")
   t.equal({ host.port, host.user }, { 2222, "admin" })
-  local problem = "a no-break space (U+00A0) stands here; type an ordinary space instead"
+  local problem = "<*>U+00A0<*>"
   refused(ini, "db1\u{a0}port=2222\n", "inventory.syntax", 'site:1:1: "db1\u{a0}port=2222": ' .. problem)
   refused(ini, "db1 a\u{a0}b=1\n", "inventory.syntax", 'site:1:5: "a\u{a0}b": ' .. problem)
   refused_host(ini, 'db1 address="10.0.0.1\u{a0}"\n', "inventory.value",

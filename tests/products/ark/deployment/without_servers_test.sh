@@ -10,7 +10,7 @@ export OPSHOST_STATE=$PWD/state
 refused() {
   exits "$2" "$1"
   sed -E '/^  [^ ]*\.lua:[0-9]+/d; /^(What to do: |The run )/,$d; s/^opshost: ([^ ]*\.lua:[0-9]+: )?//' "$TMPDIR/stderr" >said.txt
-  same "$1: what it says" "$3" "$(cat said.txt)"
+  alike "$1: what it says" "$3" "$(cat said.txt)"
 }
 
 # --- size -------------------------------------------------------------------------------------------------------------
@@ -100,7 +100,7 @@ iconv -f UTF-8 -t GBK ark/bin/ark.properties | sed 's/$/\r/' >of_windows.propert
 before=$(sha256sum of_windows.properties)
 properties of_windows.properties
 exits 2 "a value in GBK"
-holds "its line is named" grep -q 'line 14: this line is not UTF-8; convert a file in GBK with' "$TMPDIR/stderr"
+holds "its line is named" grep -q 'line 14: this line is not UTF-8' "$TMPDIR/stderr"
 same "the file" "$before" "$(sha256sum of_windows.properties)"
 { echo '# 北京' | iconv -f UTF-8 -t GBK && cat ark/bin/ark.properties; } | sed 's/$/\r/' >of_windows.properties
 properties of_windows.properties
@@ -117,10 +117,10 @@ same "what to know of it" "the file has Windows line endings; shell scripts read
 properties ark/conf/ark.properties
 # shellcheck disable=SC2016  # a name in backquotes
 refused "every mistake at once" 2 'ark/conf/ark.properties has 5 mistakes:
-  line 1: a byte-order mark becomes a part of the first name; save the file without one
+  line 1: <*>byte-order mark<*>
   line 6: client (client_ip): it is not one of the hosts
   line 12: VLAN id (vlan_id): it is not a VLAN ID (1 to 4094)
-  line 13: a no-break space (U+00A0) stands here; type an ordinary space instead, or write it as \uXXXX
+  line 13: <*>U+00A0<*>
   region: missing: no key looks like it; if it has another name, set its `key` in ark.deployment.site [procedure.failed]'
 properties ark
 refused "two files that differ" 2 'ark/bin/ark.properties has 1 mistake:

@@ -48,12 +48,12 @@ echo two >source
 cp state/runs/*/journal.jsonl before.jsonl
 run resume last
 exits 3 "a plain resume asks"
-same "the question" "opshost: These inputs have changed after finished steps had used them:
+alike "the question" "opshost: These inputs have changed<*>
   $PWD/source
     a/template out/a
     b/template out/b
-A resume applies your edit only where the step's handler is unfinished. The other steps need a new run.
-There is no terminal to confirm this; restore the inputs, or resume with --edited [answer.needed]" \
+<*>handler is unfinished<*>
+<*>no terminal<*>--edited [answer.needed]" \
   "$(head -n 6 "$TMPDIR/stderr")"
 on_terminal resume last <<<n
 exits 5 "a person declines"

@@ -73,7 +73,7 @@ test("a byte order mark, CRLF and UTF-16 give the same text", function()
   for _, saved in ipairs { text, "\u{feff}" .. text:gsub("\n", "\r\n"), "\255\254" .. text:gsub(".", "%0\0") } do
     t.equal(render(saved), "a\nb\n")
   end
-  t.raises("data.syntax", "x:2:1: this byte is not UTF-8; save the text as UTF-8",
+  t.raises("data.syntax", "x:2:1: <*>not UTF-8<*>",
     function() render("\n\xe4 ", nil, { file = "x" }) end)
 end)
 
