@@ -337,6 +337,8 @@ function(opshost_shell_tests)
     opshost_add_test(names "${file}" bash "${file}")
     set_tests_properties(${names} PROPERTIES
       ENVIRONMENT "OPSHOST=${OPSHOST_TESTED};OPSHOST_SOURCE=${CMAKE_SOURCE_DIR};OPSHOST_CMAKE=${CMAKE_COMMAND}")
+    # The exit code misses a check that has failed in a subshell, and all of them if `finish` was forgotten.
+    set_tests_properties(${names} PROPERTIES FAIL_REGULAR_EXPRESSION "(^|\n)not ok  ")
     list(GET names 0 name)
     opshost_sample_test(${name} bash "${file}")
   endforeach()

@@ -1,5 +1,6 @@
 #!/usr/bin/env bash
 # `make bench JOB=NAME` builds what that job needs, and refuses a job that does not exist before it builds anything.
+# opshost: not portable
 set -euo pipefail
 source "$OPSHOST_SOURCE/tests/support/cli.sh"
 

@@ -1,5 +1,6 @@
 #!/usr/bin/env bash
 # The bytecode of the built-in Lua behaves as its source does, and never takes the place of a user's file.
+# opshost: not portable
 set -euo pipefail
 source "$OPSHOST_SOURCE/tests/support/cli.sh"
 

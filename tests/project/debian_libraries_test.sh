@@ -1,5 +1,6 @@
 #!/usr/bin/env bash
 # Libraries other people wrote run unchanged: one that is plain Lua as it is, one that wants all of Lua with --unsafe-lua.
+# opshost: not portable
 set -euo pipefail
 source "$OPSHOST_SOURCE/tests/support/cli.sh"
 

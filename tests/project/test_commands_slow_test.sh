@@ -115,6 +115,12 @@ echo changed >tests/one/data/rows
 CONTINUE=yes tool run-tests test-long -L area-two
 has_run "with another test file" "k_long l_long m_long"
 
+echo 'echo "not ok  a check in a subshell"' >tests/two/j_test.sh
+tool run-tests test
+exits 1 "a failed check counts, whatever the exit code"
+has_run "the other quick test" a
+git checkout -q tests/two
+
 LIST=yes tool test-changed
 prints "== the areas that the changes since $(git rev-parse --short HEAD) touch
 one-lab               tests/one/data/rows

@@ -1,5 +1,6 @@
 -- A filter that is nil. It refuses the changes of this whole process, so the test has a file of its own.
 -- opshost: one version
+-- opshost: not portable
 local fake = require "bindings.docker.fake_engine"
 local t = require "testing"
 

@@ -1,4 +1,5 @@
 -- ops.shell: a line runs in bash, and ends at a failed statement or pipeline.
+-- opshost: not portable
 local machine = require "local"
 local ops = require "ops"
 local t = require "testing"

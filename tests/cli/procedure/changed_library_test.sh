@@ -1,5 +1,6 @@
 #!/usr/bin/env bash
 # A run that has begun with another version of a built-in library. Its journal is edited to look like that.
+# opshost: not portable
 set -euo pipefail
 source "$OPSHOST_SOURCE/tests/support/cli.sh"
 tar -xf "$OPSHOST_SOURCE/tests/project/stored/zookeeper.tar.gz" --no-same-owner ./zookeeper/backup

@@ -117,3 +117,4 @@ run check p.lua
 says_nothing
 run run p.lua
 same "unless its owner shares them" 640 "$(stat -c %a "$OPSHOST_STATE"/runs/*/variables-*)"
+finish

@@ -1,5 +1,6 @@
 #!/usr/bin/env bash
 # No ctx:try swallows the errors of a site's hooks.
+# opshost: not portable
 set -euo pipefail
 source "$OPSHOST_SOURCE/tests/support/cli.sh"
 source "$OPSHOST_SOURCE/tests/support/procedure.sh"
@@ -63,3 +64,4 @@ library "switch 'a'" "$check" "after_rollback = function() return 'now start it 
 run run p.lua
 run resume last --rollback
 mentions "warning: now start it again"
+finish

@@ -1,5 +1,6 @@
 #!/usr/bin/env bash
 # docs/start/incident.md shows real output: its "$ commands" run in order in one shell. "..." matches any text.
+# opshost: not portable
 set -euo pipefail
 source "$OPSHOST_SOURCE/tests/support/cli.sh"
 mkdir bin

@@ -20,8 +20,8 @@ echo "{ \"$question\": \"no\" }" >answers.json
 recover run
 exits 5 "an answer that is none"
 holds "the rest went on" csb_runs
-holds "it says what was left, and why" grep -qF "these parts were skipped, and the others continued:
-  ark3 $duplicate: the answer \"no\" given for \"$question\" is not valid" "$TMPDIR/stderr"
+holds "it says that parts were left" grep -qF "these parts were skipped" "$TMPDIR/stderr"
+holds "which, and why" grep -qF "  ark3 $duplicate: the answer \"no\" given for \"$question\" is not valid" "$TMPDIR/stderr"
 
 long resume --yes last
 exits 3 "no answer"
