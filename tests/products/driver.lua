@@ -88,6 +88,7 @@ end
 ---                  does the operator's work, and the run is resumed. Without an answer it stays stopped; with
 ---                  false it is resumed without one.
 ---   fails          the code with which the run must end
+---   rollback       a function that is called after the run. Then the run is rolled back
 ---   inventory      as for site:run
 ---   tick           called after each pause of the run, such as between two polls
 ---   before_change  called with the function's name before a change reaches the guards
@@ -108,6 +109,10 @@ function driver.run(site, call, options)
     asked[index], answers[path] = text:gsub("\nWhen it is done, type: .*", ""), question[2] or nil
     if question[3] then question[3](text) end
     if question[2] ~= nil then result = site:resume { answers = answers, fails = failure(index + 1) } end
+  end
+  if options.rollback then
+    options.rollback()
+    result = site:rollback()
   end
   local journal = read_new_journal(state.folder)
   return { value = result.value, changes = result.changes, asked = asked, journal = journal, said = summarise(journal),

@@ -67,6 +67,14 @@ test("all goes well", function()
   end)
 end)
 
+test("the old one is kept if the engine cannot list its files", function()
+  local unlisted = { ["GET " .. OLD .. "/changes"] = { status = 500, json = { message = "no such layer" } } }
+  fake.with_engine(answers(unlisted), function(engine, asked)
+    engine:container("web"):recreate({ grace = "1s" })
+    t.equal(fake.changes(asked), { STOP, RENAME, CREATE, START_NEW })
+  end)
+end)
+
 test("Docker 29.8: a Umask is kept and can be set, although the API in use hides and ignores it", function()
   local all, with_umask = {}, old("web", true)
   with_umask.json.HostConfig.Umask = 0

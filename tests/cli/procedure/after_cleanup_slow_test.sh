@@ -106,4 +106,17 @@ fail_below "$START" "ctx:step('stop', { run = function() machine.delete('shared/
 run resume last --rollback
 exits 0 "undos after their clean-up"
 said 'the clean-up "leave" has already run. If it has reverted the step "stop", then "undo: file a/conf" runs without'
+
+for way in cleanup "resume --rollback"; do
+  procedure_2 "ctx:cleanup('leave', function() sh('leave', { repeatable = true }) end)
+    ctx:step('work', { repeatable = true, run = function() sh 'work' end })"
+  fails_at work
+  touch kill-work
+  run resume last
+  exits 137 "a resume is killed"
+  # shellcheck disable=SC2086  # a command and its option
+  run $way last
+  exits 0 "$way: the clean-up that had run is owed again"
+  logged "leave work leave"
+done
 finish

@@ -30,6 +30,8 @@ test("the old container is kept, and stopped before the new one gets its name", 
   t.equal(names(world), { NAME .. " created", NAME .. ".old exited" })
   t.equal(world.machine.did, { "create " .. NAME .. ".new", "rename " .. NAME .. " " .. kept, "stop " .. kept,
     "rename " .. NAME .. ".new " .. NAME })
+  local function policy(name) return world.machine.engine:container(name):inspect().HostConfig.RestartPolicy.Name end
+  t.equal({ policy(NAME), policy(kept) }, { "always", "no" }, "a restart of the engine starts only the new one")
 end)
 
 test("begun again at its end it makes no other one, and restores into the one that is there", function(site)
