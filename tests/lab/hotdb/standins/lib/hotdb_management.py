@@ -12,7 +12,8 @@ from component import Refused, is_broken, parts_of
 from mysql_client import Login, ask
 from mysql_wire import MysqlError
 
-SECONDS_OF_A_START, SECONDS_OF_A_MIGRATION = 3.0, 10.0
+# Each outlasts a poll interval of a procedure, which is a second. So does each statement of a migration.
+SECONDS_OF_A_START, SECONDS_OF_A_MIGRATION = 2.0, 3.0
 # From 2.5.3 on the platform changes its database itself. None of these statements can run twice.
 MIGRATIONS = {
     "2.5.3": (

@@ -21,7 +21,8 @@ from mysql_wire import MysqlError
 from server_settings import Settings
 from service_port import ServicePort
 
-SECONDS_OF_A_START, SECONDS_IF_SLOW = (3.0, 6.0), 30.0
+# A start outlasts the first two polls of a procedure, which are a second apart.
+SECONDS_OF_A_START, SECONDS_IF_SLOW = (1.5, 2.5), 30.0
 # The default of checkVIPPeriod (latest/standard.md).
 SECONDS_BETWEEN_ADDRESS_CHECKS = 0.5
 

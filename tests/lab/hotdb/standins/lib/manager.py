@@ -14,7 +14,7 @@ from mysql_wire import MysqlError
 if TYPE_CHECKING:
     from hotdb_server import Node
 
-SECONDS_OF_A_RELOAD = 2.0
+SECONDS_OF_A_RELOAD = 0.5
 NOT_IN_THIS_ROOM = 10192
 
 # Columns as in latest/management-port-command.md. Those with numbers end in #.
