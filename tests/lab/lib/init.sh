@@ -21,6 +21,7 @@ for file in "${files[@]}"; do cover_with_copy "$file"; done
 private_folder /var/log
 private_engine_folders
 private_var_tmp
+empty_bashrc_of_root
 mkdir "$LAB_DISK"
 mount -t tmpfs -o mode=0711,size=80% none "$LAB_DISK"
 hostname "$LAB_NAME"

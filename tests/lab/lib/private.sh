@@ -44,6 +44,13 @@ private_engine_folders() {
   [[ ! -d /sys/kernel/security/apparmor ]] || private_folder /sys/kernel/security
 }
 
+# bash reads this file for each command that root runs over ssh. With a tool such as pyenv that may take a second.
+empty_bashrc_of_root() {
+  [[ -f ~root/.bashrc ]] || return 0
+  : >"$LAB_DIR/etc/.bashrc"
+  cover_with_copy ~root/.bashrc
+}
+
 # is_below FOLDER PATH
 is_below() { [[ $(realpath -m "$2")/ == "$1"/* ]]; }
 
