@@ -31,9 +31,15 @@ done
 echo "outcome $outcome"
 [ $outcome = ended ] || grep '^   State = ' keepalived.data
 ip -o -4 address
-kill $pid; wait $pid
+# After SIGTERM a master waits a second. Only in strict mode has it more to remove than addresses: firewall rules.
+if [ $outcome = runs ] && ! grep -q strict /etc/keepalived/keepalived.conf; then
+  kill -KILL $pid $(pgrep -P $pid)
+else
+  kill $pid
+fi
+wait $pid
 ip -o -4 address | awk '$4 ~ /\.10[01]\// { print "address del", $4, "dev", $2 }' | ip -force -batch -
-rm -f keepalived*.data
+rm -f keepalived*.data /run/keepalived*.pid /run/vrrp.pid
 sed 's/^/log: /' daemon.log]]
 
 local function listed(set)
