@@ -1,5 +1,6 @@
 -- `sudo -i`, `su -` and `sudo su -` with more rules and shells, both transports, timeouts, jobs and sockets.
 -- opshost: one version
+local lab = require "bindings.ssh.lab.support"
 local logins = require "bindings.ssh.lab.login_methods"
 local machine = require "local"
 local methods = require "bindings.ssh.lab.as_user_methods"
@@ -7,7 +8,8 @@ local ops = require "ops"
 local t = require "testing"
 local test = t.test
 
-for _, transport in ipairs { "libssh2", "openssh" } do
+-- These name their transport, so their second run, by the folder `openssh`, would be the same as the first.
+for _, transport in ipairs(lab.is_openssh and {} or { "libssh2", "openssh" }) do
   test(transport .. ": more rules and shells", function()
     logins.each(logins.MORE_CASES, transport, logins.check_basics)
   end)
