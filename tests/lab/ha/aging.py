@@ -77,6 +77,7 @@ def demote(old, replicas):
 
 
 def purge_logs(server):
+    topology.flush_redo_log(server)
     server.run("FLUSH BINARY LOGS")
     # MariaDB keeps the previous file until its checkpoint is written.
     topology.until(f"{server.host} purges its logs",

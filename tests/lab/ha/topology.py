@@ -172,6 +172,12 @@ def roll_back_prepared(server):
                     raise
 
 
+def flush_redo_log(server):
+    """MariaDB deletes a binary log only after this flush, which InnoDB does by itself once a second."""
+    if server.is_mariadb:
+        server.run("FLUSH ENGINE LOGS")
+
+
 def make_empty(server):
     end_sessions(server)
     server.run("SET GLOBAL read_only = OFF")
@@ -184,7 +190,9 @@ def make_empty(server):
     for name, grant in ACCOUNTS.items():
         server.rows(f"CREATE USER {name} IDENTIFIED BY 'lab-{name}'")
         server.rows("GRANT " + grant)
-    server.run("CREATE DATABASE app", "RESET BINARY LOGS AND GTIDS" if server.is_mysql84 else "RESET MASTER")
+    server.run("CREATE DATABASE app")
+    flush_redo_log(server)
+    server.run("RESET BINARY LOGS AND GTIDS" if server.is_mysql84 else "RESET MASTER")
     if server.is_mariadb:
         server.run("SET GLOBAL gtid_slave_pos = ''")
     restore_variables(server)
