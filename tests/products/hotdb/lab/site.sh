@@ -21,11 +21,13 @@ procedure() {
 package() { echo "$LAB_HOTDB_PACKAGES/${2:-hotdb-server}-$1"-*.tar.gz; }
 sql_file() { echo "$LAB_HOTDB_SQL/hotdb_config_$1.sql"; }
 
-# on HOST COMMAND...: runs a shell line there as root.
+# on HOST COMMAND...: runs a shell line there as root. Calls share a connection, because a login costs more than most
+# commands. /run belongs to the lab.
 on() {
   local host=$1
   shift
   ssh -q -i "$LAB_HOTDB_SSH_KEY" -o UserKnownHostsFile="$LAB_HOTDB_KNOWN_HOSTS" -o IdentitiesOnly=yes \
+    -o ControlMaster=auto -o ControlPath=/run/hotdb-test-%h -o ControlPersist=yes \
     "$LAB_HOTDB_SSH_USER@$(address "$host")" "sudo sh -c $(printf '%q' "$*")" </dev/null
 }
 # manager HOST STATEMENT
