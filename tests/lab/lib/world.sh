@@ -49,7 +49,10 @@ start_world() {
   done
 }
 
-lab_cgroups() { find /sys/fs/cgroup -depth -type d -path "*/opshost-lab-$LAB_NAME/*" -o -depth -type d -name "opshost-lab-$LAB_NAME"; }
+# The cgroups of other labs come and go during the search.
+lab_cgroups() {
+  find /sys/fs/cgroup -ignore_readdir_race -depth -type d \( -path "*/opshost-lab-$LAB_NAME/*" -o -name "opshost-lab-$LAB_NAME" \)
+}
 
 # Repeat: a cgroup may stay busy for a moment after its last process, until the kernel has freed it.
 remove_cgroups() {
