@@ -17,8 +17,8 @@ all:
 END
 run preflight --inventory site.yaml p.lua
 exits 5 "an administrator, and one who may only read"
-holds "the first can begin" grep -Fx "ok      host admin, k8s: Kubernetes $LAB_K8S_VERSION" "$TMPDIR/stdout"
-holds "the second cannot" grep -Fx \
+holds "the first can begin" grep -qFx "ok      host admin, k8s: Kubernetes $LAB_K8S_VERSION" "$TMPDIR/stdout"
+holds "the second cannot" grep -qFx \
   "not ok  host viewer, k8s: Kubernetes $LAB_K8S_VERSION, where the user may change nothing in the namespace kube-system" "$TMPDIR/stdout"
 
 cat >delete.lua <<'END'
@@ -27,5 +27,5 @@ cluster:object("cm", "kube-root-ca.crt"):delete()
 END
 run plan delete.lua
 exits 10 "the plan of a deletion"
-holds "says that it would be refused" grep -F "the server does not allow to delete configmaps in default" "$TMPDIR/stdout"
+holds "says that it would be refused" grep -qF "the server does not allow to delete configmaps in default" "$TMPDIR/stdout"
 finish
