@@ -20,7 +20,8 @@
 #   make demo       as root: a site of real servers on this machine, one host of it stopped and brought back
 # JOB=ssh lets `make bench` run that job alone; docs/reference/performance.md has the others.
 # JOBS=n limits what runs at once (default: one a core). PACKAGES=no installs nothing.
-# CONTINUE=yes leaves out the tests that have passed with the same executable and test files. LIST=yes only lists.
+# CONTINUE=yes leaves out the tests that have passed with the same executable and test files.
+# LIST=yes lets test-release, test-long and test-changed only print what they choose.
 # CI=true makes a skipped test or check a failure.
 # OPSHOST=FILE lets try, try-mysql and test use that executable, and build nothing.
 # On other systems than Debian 12 and 13, try, try-mysql and test run in a container; without one, root's try, test and

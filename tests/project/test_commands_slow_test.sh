@@ -87,6 +87,11 @@ exits 2 "an unknown area"
 says <<<'make test-long: there is no area "tw". The areas are: sanitizer one-lab one-other two'
 SHARD=3/4 tool test-long one
 exits 2 "a shard without tests"
+ONLY_TESTS=l_long tool test-long
+exits 0 "a name that only one area has"
+has_run "that test" l_long
+ONLY_TESTS=nothing tool test-release
+exits 2 "a name that no test has"
 
 export JOBS=1
 touch "$HOME/fail-k_long" "$HOME/kill-m_long"
