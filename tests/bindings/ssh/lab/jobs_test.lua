@@ -134,7 +134,8 @@ test("what a login prints by itself is no answer and no output of a tracked comm
 end)
 
 test("what a tracked command reads is in no file that has a name", function()
-  local result = host:run(ops.shell "grep -rl hidden ~/.opshost; wc -c", { tracked = true, stdin = "hidden\n" })
+  local search = ops.shell "grep -rl hidden ~/.opshost || test $? = 1; wc -c"
+  local result = host:run(search, { tracked = true, stdin = "hidden\n" })
   t.equal(result.stdout, "7\n")
 end)
 

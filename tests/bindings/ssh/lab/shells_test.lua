@@ -129,23 +129,23 @@ test("a full disk never cuts the output of a tracked command silently", function
   local home = machine.read_file("/etc/passwd"):match "\nkeyonly:[^:]*:%d+:%d+:[^:]*:([^:]*):"
   own.with_login({ prepare = "mount -t tmpfs -o size=512k,uid=7002 none " .. home }, function(host)
     -- A short output is complete, although the command itself fills the disk.
-    local filling = host:run(ops.shell "cat /dev/zero >filler 2>/dev/null; echo done", { tracked = true })
+    local filling = host:run(ops.shell "cat /dev/zero >filler 2>/dev/null || echo done", { tracked = true })
     t.equal(filling.stdout, "done\n")
     host:delete "filler"
     local folder = home .. "/.opshost/jobs/" .. machine.read({ "uname", "-n" }).stdout:gsub("\n", "") .. "/list"
-    local cut = host:run(ops.shell "seq 100000; true", { tracked = "list" })
+    local cut = host:run(ops.shell "seq 100000 || true", { tracked = "list" })
     t.equal({ cut.exit_code, cut.disk_full, cut.stdout_tail:sub(1, 4) }, { 0, true, "1\n2\n" })
     t.raises("command.output_cut", "the command's stdout may be incomplete, because the host's disk was full",
       function() return cut.stdout end)
     t.raises("command.output_cut", function() return host:job("list"):wait_exited().stderr end)
     local failure = t.raises("ssh.no_space", NAME .. ": job list ended with exit code 0, but its output may be "
       .. "incomplete: the disk of " .. folder .. " was full; free some space there, or run it with tracked = false",
-      function() host:run(ops.shell "seq 100000; true", { tracked = "list", on_line = function() end }) end)
+      function() host:run(ops.shell "seq 100000 || true", { tracked = "list", on_line = function() end }) end)
     t.equal(failure.maybe_applied, true)
     t.raises("ssh.no_space", nil, function() for _ in host:job("list"):follow() do end end)
     -- A nearly full disk has room for a short output.
     host:job("list"):delete()
-    host:run(ops.shell "cat /dev/zero >filler 2>/dev/null; truncate -s -48K filler", { tracked = false })
+    host:run(ops.shell "cat /dev/zero >filler 2>/dev/null || truncate -s -48K filler", { tracked = false })
     t.equal(host:run({ "echo", "short" }, { tracked = true }).stdout, "short\n")
   end)
 end)
