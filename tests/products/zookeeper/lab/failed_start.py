@@ -1,4 +1,4 @@
-"""Starts that fail on real servers. The arguments name the scenarios, in the order of failed_start_main_long_test.sh."""
+"""Failed starts on real servers. The arguments name the scenarios, in the order of failed_start_main_long_test.sh."""
 import sys
 from collections import Counter
 

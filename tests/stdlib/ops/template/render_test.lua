@@ -1,4 +1,4 @@
--- What differential_slow_test.sh cannot compare with Jinja: Lua's values, secrets, Ansible's filters, errors and limits.
+-- What differential_slow_test.sh cannot compare with Jinja: Lua's values, secrets, Ansible's filters, errors, limits.
 local data, machine, ops = require "data", require "local", require "ops"
 local t = require "testing"
 local render, test = ops.template.render, t.test
