@@ -124,6 +124,11 @@ echo 'echo "not ok  a check in a subshell"' >tests/two/j_test.sh
 tool run-tests test
 exits 1 "a failed check counts, whatever the exit code"
 has_run "the other quick test" a
+mkdir build/other
+echo "subdirs(\"$PWD/build/release\")" >build/other/CTestTestfile.cmake
+tool run-tests --test-dir build/other -R '^two.j$'
+exits 1 "the tests of another folder"
+holds "its summary names the failed check" grep -qx '    not ok  a check in a subshell' "$TMPDIR/stdout"
 git checkout -q tests/two
 
 LIST=yes tool test-changed
