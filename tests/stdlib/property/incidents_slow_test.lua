@@ -14,6 +14,7 @@ for _, case in ipairs {
   { 7001280, "a skipped undo keeps the content that an earlier undo has restored" },
   { 7000430, "a clean-up that fails after its change reopens the steps" },
   { 7002140, "a handler follows the undos of a host that is skipped again" },
+  { 5248839, "a clean-up that was registered behind a point of no return passes it" },
   { 11028682, "the printed answer passes a point of no return without a skipped host" },
   { 20270638, "a clean-up is the only change behind a point of no return" },
 } do

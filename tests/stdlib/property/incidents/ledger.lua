@@ -171,6 +171,8 @@ local function follow_change(self, step, call, command)
 end
 
 local function follow_cleanup(self, flag)
+  -- A clean-up that was registered behind the point is a change behind it, also if its step has sent nothing.
+  self.is_final = self.is_final or flag.is_final
   local reached = {}
   for i = #self.steps, flag.index, -1 do
     local step = self.steps[i]

@@ -193,6 +193,8 @@ local function has_cause(run, command, result)
   for _, call in ipairs(result.calls) do
     if call.fault or call.flags:find("unhealthy") then return true end
   end
+  -- The rollback itself has run the pending clean-up that passes the point.
+  if result.code == "procedure.no_return" then return run.is_final end
   if result.code == "ensure.no_backup" then
     -- A change that never arrived has no backup. After an edit by hand, that looks like a change whose backup is lost.
     return command.lacks_backups or run:find(function(step)
