@@ -1,5 +1,5 @@
 -- The commands that answer the open questions of a run. Each also retries the other changes that are known to have
--- failed, so that it is not refused because of them. No other answer is ever given on the operator's behalf.
+-- failed, so that it is not refused because of them. Every other answer in a command is explained above it.
 local native = ...
 
 local command = native.internal("operator/command")
@@ -14,6 +14,7 @@ local MOST_LISTED, MOST_NAMED = 3, 20
 ---@field word string
 ---@field questions procedure.OpenQuestion[]  that get this answer
 ---@field options history.Option[]  to add to the command
+---@field other history.Offer?  the command also answers these questions of another kind
 
 ---@param all procedure.OpenQuestion[]
 ---@param chosen procedure.OpenQuestion[]
@@ -34,18 +35,53 @@ local function offer(all, chosen, word)
   return { word = word, questions = chosen, options = text.append(retries, words) }
 end
 
+--- The questions with the same first two answers as the first one, and the others.
+---@param questions procedure.OpenQuestion[]
+---@return procedure.OpenQuestion[] alike
+---@return procedure.OpenQuestion[] others
+local function split_by_kind(questions)
+  local alike, others = {}, {}
+  for _, question in ipairs(questions) do
+    local first, second = unpack(questions[1].choices)
+    local is_swapped = question.choices[1] == second and question.choices[2] == first
+    local has_same_choices = question.choices[1] == first and question.choices[2] == second or is_swapped
+    table.insert(question.option == questions[1].option and has_same_choices and alike or others, question)
+  end
+  return alike, others
+end
+
+---@param questions procedure.OpenQuestion[]
+---@return procedure.OpenQuestion[]
+local function undecided_of(questions)
+  return text.map(questions, function(question) return not question.has_failed and question end)
+end
+
+--- For questions of two kinds, each pair of their usual answers. A command with one answer would only ask again.
+---@param questions procedure.OpenQuestion[]
+---@return history.Offer[]?  nil: there is one kind, or more than two
+local function pairs_of(questions)
+  local first_kind, rest = split_by_kind(undecided_of(questions))
+  local second_kind, further = split_by_kind(rest)
+  if not second_kind[1] or further[1] then return nil end
+  local list = {}
+  for _, word in ipairs(text.append({}, first_kind[1].choices, 2)) do
+    for _, other_word in ipairs(text.append({}, second_kind[1].choices, 2)) do
+      local one = offer(questions, first_kind, word)
+      one.other = offer(second_kind, second_kind, other_word)
+      text.append(one.options, one.other.options)
+      table.insert(list, one)
+    end
+  end
+  return list
+end
+
 --- First the answers for all questions of a kind, then those for single ones.
 ---@param questions procedure.OpenQuestion[]
 ---@return history.Offer[]
 function offers.of(questions)
-  local undecided = text.map(questions, function(question) return not question.has_failed and question end)
+  local undecided = undecided_of(questions)
   local listed, list = undecided[1] and undecided or questions, {}
-  local alike = text.map(listed, function(question)
-    local first, second = unpack(listed[1].choices)
-    local is_swapped = question.choices[1] == second and question.choices[2] == first
-    local has_same_choices = question.choices[1] == first and question.choices[2] == second or is_swapped
-    return question.option == listed[1].option and has_same_choices and question
-  end)
+  local alike = split_by_kind(listed)
   -- Changes that are known to have failed get only `retry` together.
   local most_shared = undecided[1] and 2 or 1
   local shared_answers = alike[2] and math.min(most_shared, #listed[1].choices) or 0
@@ -95,7 +131,7 @@ end
 ---@return integer count  of the commands
 function offers.lines(questions, base, most)
   local lines = { "There is no terminal to ask what to do. Check the state, then run one of these commands:" }
-  local all, left_out, count = offers.of(questions), {}, 0
+  local all, left_out, count = pairs_of(questions) or offers.of(questions), {}, 0
   for _, one in ipairs(all) do
     -- `skip-rest` is rarely right, so it makes room for a later answer.
     if most and (count == most or one.word == "skip-rest" and #all > most) then
@@ -103,6 +139,7 @@ function offers.lines(questions, base, most)
     else
       count = count + 1
       lines[#lines + 1] = ("  %-10s %s"):format(one.word, offers.meaning(one, questions[2] ~= nil))
+      lines[#lines + 1] = one.other and ("  %-10s and %s"):format(one.other.word, offers.meaning(one.other, true))
       lines[#lines + 1] = (" "):rep(13) .. command.line(command.plus(base, one.options))
     end
   end

@@ -18,6 +18,7 @@ incidents=(
   migrate/run/web1/shop_migrate-data/silent-slow/rollback
   migrate/run/web2/shop_migrate-data/kill-slow/cleanup
   release/run/web1/db_migrate/timeout/resume-skip
+  release/run/web2/release_link_new/timeout/cleanup
   release/run/web2/db_migrate/down/rollback-skip-host
   release/rollback/web2/db_drop/kill/resume
   rotate/run/web1/account_grant/kill-before/resume
