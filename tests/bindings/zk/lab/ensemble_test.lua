@@ -63,10 +63,7 @@ test("one server down: the quorum holds, and another loss would end it", functio
     t.truthy(text:find("quorum: yes, 2 of 3 " .. (tells_voters and "voters" or "asked") .. " serve, leader: "
       .. report.leader, 1, true), text)
     support.lab("kill", leader)
-    ops.wait_until(function()
-      report = zk.ensemble(support.hosts)
-      return not report.quorum and report.serving == 0, zk.ensemble_text(report)
-    end, { timeout = "30s", every = "100ms" })
+    report = support.wait_no_quorum()
     t.truthy(zk.ensemble_text(report):find("quorum: NO, 0 of 3 voters serve, leader: none", 1, true),
       zk.ensemble_text(report))
     support.lab("start", followers[1])

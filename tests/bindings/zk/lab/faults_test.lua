@@ -139,7 +139,7 @@ test("a quorum lost and regained: calls wait, the state is visible, nothing is l
     support.lab("kill", followers[1])
     support.wait_state(z, "suspended")
     -- The session may be suspended because its own server died: the one left still has to see that it is alone.
-    local report = support.wait_nobody_serves()
+    local report = support.wait_no_quorum()
     t.equal({ report.quorum, report.voters, report.serving, report.leader }, { false, 3, 0, nil })
     local failure = t.raises("zk.timeout", nil, function() z:set(root .. "/a", "2", { timeout = "500ms" }) end)
     t.equal({ failure.maybe_applied, failure.op }, { false, "Client:set" })

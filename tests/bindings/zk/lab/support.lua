@@ -80,6 +80,17 @@ function support.roles()
   return leader, followers
 end
 
+--- What zk.ensemble says once it knows that there is no quorum. While the last server steps down, it closes its
+--- connections without an answer, and the quorum is unknown.
+function support.wait_no_quorum()
+  local ensemble
+  ops.wait_until(function()
+    ensemble = zk.ensemble(support.hosts)
+    return ensemble.quorum == false and ensemble.serving == 0, zk.ensemble_text(ensemble)
+  end, { timeout = "40s", every = "100ms", what = "the quorum to be lost" })
+  return ensemble
+end
+
 --- What zk.ensemble says once no server serves.
 function support.wait_nobody_serves()
   local ensemble
