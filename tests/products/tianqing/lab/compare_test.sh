@@ -5,6 +5,12 @@ source "$OPSHOST_SOURCE/tests/support/cli.sh"
 source "$OPSHOST_SOURCE/tests/products/tianqing/lab/site.sh"
 
 ready() { [[ $(kubectl get deployment "$1" -o 'jsonpath={.status.readyReplicas}') == "$2" ]]; }
+# The reset of the site may have replaced pods, and the old ones take a moment to end.
+is_settled() {
+  kubectl get deployments --all-namespaces -o json | jq -e 'all(.items[]; .status.observedGeneration == .metadata.generation
+    and .status.replicas == .status.updatedReplicas and .status.replicas == .status.availableReplicas)' >/dev/null
+}
+wait_until is_settled
 
 run run --inventory "$LAB_TIANQING_INVENTORY" --json tianqing.compare tianqing
 exits 0 "the state now"

@@ -44,10 +44,9 @@ while read -r -u 3 number option stop; do
     recover "$option" "$stop"
     length=$(records)
   else
-    start run --answers answers.json mysql_ha.recover --target db3 "$option" "$stop"
-    moment=$((length / 5 + RANDOM % (length * 3 / 5)))
-    until (($(records) >= moment)) || ! kill -0 "$started"; do sleep 0.05; done
-    kill_started
+    # Each record has at least two kill points.
+    OPSHOST_KILL_AT=$((2 * (length / 5 + RANDOM % (length * 3 / 5)))) recover "$option" "$stop" 2>/dev/null
+    exits 137 "recover $option $stop is killed"
     # The next run names the command that continues the killed one, unless that had changed nothing.
     recover "$option" "$stop"
     if read -ra words < <(grep -ohE 'opshost resume [0-9a-zA-Z-]+' "$TMPDIR/stderr" | head -n 1); then
