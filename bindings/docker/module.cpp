@@ -30,6 +30,10 @@ namespace {
 
 using namespace lua;
 
+std::shared_ptr<Container> known_container(std::shared_ptr<Connection> engine, std::string id, std::string name) {
+  return std::make_shared<Container>(std::move(engine), std::move(id), std::move(name));
+}
+
 const Raises kReaches{"docker.unreachable", "docker.connection_lost", "docker.permission", "docker.tls",
                       "docker.tls_file",    "docker.protocol",        "docker.server",     "docker.invalid",
                       "docker.too_large",   "docker.api_version"};
@@ -77,6 +81,8 @@ void declare_engine(Module& module) {
       .observe("find_container", if_found<Container, find_container>, {{"name", "its name, or the start of its id"}},
                "Find a container that may not exist", Raises{"docker.ambiguous"}, kReaches,
                Returns{"nil if it does not exist"}, TouchesPath{1})
+      .observe("known_container", known_container, {{"id", "its whole id"}, {"name", "its name"}},
+               "The handle of a container that a resumed step has read before", Hidden{}, Reach::nothing)
       .change("create", create_container, {{"options", "settings of the new container"}},
               "Create a container without starting it",
               Says{"create a container[ {name}] from {image}[, to run {command}][, with the mounts {volumes}]"},

@@ -6,6 +6,7 @@
 #include "bindings/local/files/downloaded.hpp"
 #include "bindings/local/files/file_work.hpp"
 #include "bindings/local/files/files.hpp"
+#include "bindings/local/files/temp_places.hpp"
 #include "bindings/local/port.hpp"
 #include "bindings/local/process/process.hpp"
 #include "bindings/local/standard_input.hpp"
@@ -127,9 +128,10 @@ void declare_reading(Module& module) {
   module.observe("checksum", actual_checksum, {{"path", "the file"}, {"options", "which checksum"}},
                  "Compute the checksum of a file", kReadsFiles, Touches{"this machine", 1},
                  Returns{"lower-case hexadecimal digits"});
-  module.observe("temp", temp, {{"options", "type, prefix and location"}},
-                 "Create a temporary directory or file; it is deleted when opshost ends", DiffersEachRun{},
-                 kWritesFiles, Returns{"its path"}, Reach::nothing);
+  module.observe(
+      "temp", temp, {{"options", "type, prefix and location"}},
+      "Create a temporary directory or file; it is deleted when opshost ends, unless an unfinished step needs it",
+      DiffersEachRun{}, kWritesFiles, Returns{"its path"}, Reach::nothing);
   module.observe("download_target", download_target, {{"path", "the destination"}}, "Check what a download would find",
                  Hidden{}, Reach::nothing);
   module.observe("divert_download", divert_download, {{"path", "the destination"}},
@@ -170,9 +172,17 @@ void declare_writing(Module& module) {
                  place::checks_path_and_mode(check_path_to_delete));
 }
 
+void keep_temp(const std::string& path, const std::string& link) { TempPlaces::of_this_process().keep(path, link); }
+
+void release_temps(const std::string& prefix) { TempPlaces::of_this_process().release(prefix); }
+
 void declare_for_resumes(Module& module) {
   module.observe("delete_leftover", delete_leftover, {{"path", "the file"}, {"key", "key of the change"}},
                  "Delete the temporary file that a killed process left", Hidden{}, Reach::nothing);
+  module.observe("keep_temp", keep_temp, {{"path", "a result of `temp`"}, {"link", "its link in the run's folder"}},
+                 "Keep a temporary path for a resume", Hidden{}, Reach::nothing);
+  module.observe("release_temps", release_temps, {{"prefix", "of their links"}},
+                 "Delete these kept paths when this process ends", Hidden{}, Reach::nothing);
 }
 
 void declare_errors(Module& module) {

@@ -250,7 +250,7 @@ certificate.install(ctx, host, new, { certificate_path = "/etc/nginx/tls/site.cr
           on:file(options.key_path, key)
           on:file(options.certificate_path, new.pem .. before.parameters)
         end
-      end)
+      end, { in_rollback = false })
     end)
     if before.needs_reload then
       ctx:step("serve " .. subject, { done = serves_new, run = reload, repeatable = true, timeout = timeout,

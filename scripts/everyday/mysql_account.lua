@@ -326,7 +326,7 @@ A rollback drops a new account. Of an existing one it restores all but the passw
       local copies = ctx:fact("before", function() return copies_of(ctx, db, options.from, user) end)
       for _, copy in ipairs(copies) do copy_steps(ctx, db, user, copy, password) end
       if not (options.replicas or {})[1] then return end
-      ctx:step("wait for the replicas", { repeatable = true, run = function()
+      ctx:step("wait for the replicas", { repeatable = true, needs_no_undo = true, run = function()
         if not ctx.planning then await_replicas(ctx, db, user, options) end
       end })
     end)

@@ -113,7 +113,7 @@ releases.prune(ctx, host, { directory = "/srv/shop/releases", current = "/srv/sh
         return not add_linked(host, options.current, {})[name], "the link " .. options.current
       end, function()
         ensure.on(ctx, host):absent(options.directory .. "/" .. name, { recursive = true })
-      end)
+      end, { in_rollback = false })
     end
   end,
 }

@@ -182,7 +182,7 @@ local function replace(ctx, group, found, p, decided_at)
   -- Fence before the comparison: a primary that still runs could acknowledge writes that the new one never gets.
   local is_needed = is_still_needed(group, found, decided_at)
   ---@param body function
-  local function while_needed(body) ctx:guard("there is no primary", is_needed, body) end
+  local function while_needed(body) ctx:guard("there is no primary", is_needed, body, { in_rollback = false }) end
   while_needed(function()
     is_only_killed = found.needs_old_log and fence.kill_before_hook(ctx, old) or false
     if not is_only_killed then fence.raise(ctx, old) end
@@ -248,7 +248,7 @@ end
 
 return procedure.define {
   summary = "Replace a failed primary by a replica, with all transactions that any log still has",
-  command_timeout = "60s", needs_journal_copy = false,
+  command_timeout = "60s", urgent = require("mysql_ha.lib.checks.unfinished").URGENT,
   forbid_skips = "two servers could accept writes, or acknowledged writes could be lost",
   params = {
     servers = groups.PARAM,

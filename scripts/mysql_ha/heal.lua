@@ -4,13 +4,14 @@
 --
 -- It is no procedure, because an interrupted one would lock the servers until somebody resumes it. Each change
 -- of its own can be repeated, and a failover is a run of its own.
-local list, ops, procedure, zk = require "ops.list", require "ops", require "ops.procedure", require "zk"
+local list, ops, zk = require "ops.list", require "ops", require "zk"
 local clients, decision = require "mysql_ha.lib.clients", require "mysql_ha.lib.decision"
 local events, evidence = require "mysql_ha.lib.events", require "mysql_ha.lib.evidence"
 local groups, replication = require "mysql_ha.lib.group", require "mysql_ha.lib.replication"
 local report, restarted = require "mysql_ha.lib.report", require "mysql_ha.lib.unattended.restarted"
 local settings = require("mysql_ha.library").settings
 local single, watcher_of = require "mysql_ha.lib.single", require "mysql_ha.lib.unattended.watcher"
+local unfinished = require "mysql_ha.lib.checks.unfinished"
 
 local EXIT_FAILED, EXIT_REFUSED = 2, 5
 local REQUEST = { procedure = "repair" }
@@ -43,10 +44,7 @@ local function decide()
     local result = decision.decide(evidence.read(group, REQUEST, survey), settings)
     return { refusal = not result.primary and decision.sentence(result.findings[1]) or nil }
   end
-  -- A restore test changes no member, and the restart of its host has interrupted it.
-  local run = list.filter(procedure.unfinished(group.names), function(one)
-    return one.procedure ~= "mysql_ha.restore_test"
-  end)[1]
+  local run = unfinished.runs(group)[1]
   if run then
     return { refusal = ("the run %s of %s holds the servers (%s). See `opshost show %s`"):format(run.run,
       run.procedure, run.state, run.run) }

@@ -222,7 +222,7 @@ return procedure.define {
           join(ctx, group, target, primary, channel, p.save_to, pair, suspension ~= false)
           promotion.finish_abandoned(ctx, group, primary)
         end)
-      end)
+      end, { in_rollback = false })
     end)
   end,
 }

@@ -153,7 +153,7 @@ end
 
 return procedure.define {
   summary = "Repair stopped replicas, and reopen a primary that has restarted read-only",
-  command_timeout = "60s",
+  command_timeout = "60s", urgent = require("mysql_ha.lib.checks.unfinished").URGENT,
   forbid_skips = "rows could be overwritten without a copy",
   params = {
     servers = groups.PARAM,
@@ -201,7 +201,7 @@ return procedure.define {
           if state.attach and state.attach[1] then
             replication.attach_all(ctx, servers, state.attach, primary, { semi_sync = { source_enabled = "ON" } })
           end
-        end)
+        end, { in_rollback = false })
         if state.is_closed then
           reopen(ctx, servers, primary, request)
         elseif state.semi_sync then

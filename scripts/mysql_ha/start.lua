@@ -53,7 +53,7 @@ return procedure.define {
         ctx:group(name, function()
           ctx:guard("there is no primary", function() return has_no_primary(group, name) end, function()
             start(ctx, group:get(name))
-          end)
+          end, { in_rollback = false })
           fence.restore_keepalived(ctx, group:get(name))
         end)
       end

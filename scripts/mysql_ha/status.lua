@@ -2,7 +2,7 @@
 -- for each problem. Exit code 2: there are problems. Changes nothing, and also works while a run holds the servers.
 local data, list, ops = require "data", require "ops.list", require "ops"
 local groups, report = require "mysql_ha.lib.group", require "mysql_ha.lib.report"
-local procedure, version = require "ops.procedure", require "ops.version"
+local version = require "ops.version"
 local rehearsal, unfinished = require "mysql_ha.lib.checks.rehearsal", require "mysql_ha.lib.checks.unfinished"
 local settings = require("mysql_ha.library").settings
 local series = require("mysql_ha.lib.program").series
@@ -27,7 +27,7 @@ if backups.archive_failed then
   table.insert(state.findings, { command = group:command "archive_logs",
     text = "the last attempt to archive the binary logs has failed" })
 end
-local runs = procedure.unfinished(group.names)
+local runs = unfinished.runs(group)
 state.unfinished = runs[1] and runs
 -- They come first, because their locks refuse the commands of the other findings.
 for i, run in ipairs(runs) do table.insert(state.findings, i, unfinished.finding(run)) end

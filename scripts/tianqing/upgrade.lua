@@ -230,8 +230,8 @@ local function install(ctx, world, found)
       .. "abandon it")
     ctx:guard("all nodes take pods", function() return cluster_checks.nodes_take_pods(world) end, function()
       run_installer(ctx, world, found)
-    end)
-  end)
+    end, { in_rollback = false })
+  end, { in_rollback = false })
 end
 
 -- Guide 4.3. `from`: the old version; nil: it is not known.

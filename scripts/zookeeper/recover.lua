@@ -38,7 +38,7 @@ local function stop_all(ctx, ensemble, first, is_chosen)
         impact = not is_chosen and "none" or nil, verify = function() return member:is_down() end,
         run = function() if hangs then member:kill() else member:stop() end end })
     end
-  end)
+  end, { in_rollback = false })
 end
 
 return procedure.define {

@@ -111,7 +111,7 @@ local function guard(ctx, ensemble, job, replaced, body)
     if job.accept_loss then return true, loss or "none" end
     loss = loss or replaced and member_loss(replaced, job.from, job.backup)
     return not loss, loss and loss .. ". To discard that, abandon this run and restore with --accept-loss" or "none"
-  end, body)
+  end, body, { in_rollback = false })
 end
 
 --- Lets a rollback of `body` move a member's old files back only while the restored data is unused. Members that boot

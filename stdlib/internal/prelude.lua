@@ -101,6 +101,7 @@ function native.waits(start, change)
   return function(...)
     if is_write and separator == "." then native.check_exposure(verb, nil, ...) end
     if is_write and separator == ":" and raw_type((...)) == "userdata" then native.check_exposure(verb, ...) end
+    if native.before_call then native.before_call() end
     if change then native.write_collected() end
     if change and native.before_change then native.before_change(change, ...) end
     return noted(finish(start(...)))

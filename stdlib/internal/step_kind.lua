@@ -34,6 +34,11 @@ function step_kind.is_cleanup(path) return path ~= nil and path:sub(1, #CLEANUP)
 ---@return boolean
 function step_kind.reverts(path) return step_kind.is_undo(path) or step_kind.is_cleanup(path) end
 
+--- True inside the group of the site's `begin` hook.
+---@param path string
+---@return boolean
+function step_kind.is_of_begin_hook(path) return path:find("^site: begin[/ ]") ~= nil end
+
 --- An undo or a clean-up must reach its end, and so must a script that a rollback runs again to find them.
 ---@return boolean
 function step_kind.is_reverting()

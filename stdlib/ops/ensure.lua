@@ -259,7 +259,7 @@ handle.method { "stopped",
   doc = "Stop a service, run the body, start the service, and wait until it is healthy. This is a ctx:during block, so"
     .. " a rollback stops and starts the service around its undos. A service that was not running stays stopped, and so"
     .. " does one whose body has failed. The service keeps running if the run has changed nothing so far, and the body"
-    .. " consists of ready steps that have nothing to do",
+    .. " reaches only handlers, and ready steps that have nothing to do",
   example = 'on:stopped("nginx", {}, function() on:absent("/var/cache/nginx/index") end)',
   run = function(...) return native.internal("ensure/steps/stopped")(...) end,
 }

@@ -183,6 +183,10 @@ module.exports.param = param_methods
 
 -- Definition --------------------------------------------------------------------------------------------------------
 
+module.record("Urgency", "An urgent procedure passes other runs, except urgent ones and those with a block in effect", {
+  { "except", "string[]", "further procedures that it never passes, by their library names: those that change the same"
+    .. " roles. A procedure that calls one of them counts, too" },
+})
 module.record("Procedure", "A procedure", {
   { "summary", "string", "one line, for lists", required = true },
   { "source", "string", "the manual and chapter that describe it" },
@@ -200,8 +204,10 @@ module.record("Procedure", "A procedure", {
   { "forbid_until", "string", "why --until is refused, such as a program that must not be ended midway" },
   { "replaceable", "boolean", "true: a new run is safe wherever this one has stopped. Without hosts, it then needs no"
     .. " --if-locked; with hosts, --if-locked also works after an unrepeatable change", default = false },
-  { "needs_journal_copy", "boolean", "false: the run continues if the machine of `journal_copy` does not answer, as a"
-    .. " failover must", default = true },
+  { "needs_journal_copy", "boolean", "false: the run continues if the machine of `journal_copy` does not answer",
+    default = true },
+  { "urgent", "Urgency", "for a failover: other runs and other libraries' settings do not stop it. It implies"
+    .. " needs_journal_copy = false" },
   { "after_rollback", "function(any)", "gets the parameters, and returns a warning for the end of a rollback: what the"
     .. " operator has to do, if the undos do not bring the site back" },
   { "run", "function(Context, any)", "the procedure itself, called as run(ctx, p)", required = true },
@@ -218,6 +224,7 @@ local function check_definition(definition)
       .. ", and must be at least 60s. For a shorter limit, give the command itself a `timeout`")
   end
   definition.params = definition.params or {}
+  if definition.urgent then definition.needs_journal_copy = false end
   for name, param in pairs(definition.params) do
     params.check_name(name)
     if not params.is_param(param) then
@@ -250,16 +257,18 @@ module.record("UnfinishedRun", "A run that locks its hosts", {
   { "note", "string", "the text of --note with which it began" },
 })
 module.fn { "unfinished",
-  params = { { "hosts", "string[]", "names of hosts" } },
+  params = { { "hosts", "string[]", "names of hosts" },
+    { "urgent", "Urgency?", "list only the runs that a procedure with this option would not pass" } },
   returns = "UnfinishedRun[]",
   returns_doc = "the runs, latest first",
   doc = "List the unfinished runs that lock one of these hosts, for a script that advises a command",
   example = [[
 for _, run in ipairs(require("ops.procedure").unfinished { "web1" }) do print(run.run, run.state) end]],
-  run = function(hosts)
+  run = function(hosts, urgent)
     local is_test = native.seam and not native.is_recording
-    if is_test or not native.copy_target then return native.internal("journal/locking_runs")(hosts) end
-    return native.internal("team/runs").locking(hosts)
+    urgent = urgent and urgent.except and urgent
+    if is_test or not native.copy_target then return native.internal("journal/locking_runs")(hosts, urgent) end
+    return native.internal("team/runs").locking(hosts, urgent)
   end,
 }
 module.fn { "command_line",
@@ -405,6 +414,8 @@ module.record("StepOptions", "A step", {
     .. " but quotes what a program or server answered. The state that `done` and `verify` return is recorded and shown",
     default = false },
 })
+local IN_ROLLBACK = "true: a rollback checks it before the undos of all later steps of its group. false: it judges the"
+  .. " new release, so a rollback never checks it. Default: only before a restart that directly follows it"
 module.record("ContextWaitOptions", "A step that only waits", {
   { "timeout", "duration", "how long to wait", default = "60s" },
   { "every", "duration", "pause between two checks", default = "1s" },
@@ -413,14 +424,12 @@ module.record("ContextWaitOptions", "A step that only waits", {
   { "host", "string|boolean", "the name of the host that it checks, for step hooks; false: it has none" },
   { "recheck", "boolean", "false: a resume does not check it again, because the next change makes it false, or a guard"
     .. " checks the same", default = true },
-  { "in_rollback", "boolean", "false: a rollback does not check it before a restart, because it judges the new release",
-    default = true },
+  { "in_rollback", "boolean", IN_ROLLBACK },
 })
 module.record("RequireOptions", "A precondition", {
   { "recheck", "boolean", "false: a resume does not check it again, because the next change makes it false, or a guard"
     .. " checks the same", default = true },
-  { "in_rollback", "boolean", "false: a rollback does not check it before a restart, because it judges the new release",
-    default = true },
+  { "in_rollback", "boolean", IN_ROLLBACK },
 })
 module.record("HandlerOptions", "The step of a handler", {
   { "run", "function", "called as run(s): restarts or reloads", required = true },
@@ -470,9 +479,8 @@ module.record("StepResult", "The result of a step", {
   { "value", "any", "the result of `run`, or the value of `done`; reading it raises if there is none" },
 })
 module.record("GuardOptions", "A guard", {
-  { "in_rollback", "boolean", "true: a rollback also checks it before every change of an `undo` of the body's steps."
-    .. " Otherwise it checks it only before a restart in the body",
-    default = false },
+  { "in_rollback", "boolean", "By default a rollback checks it before the undos of the body, and asks if it is false."
+    .. " true: it refuses each change of those undos then. false: it checks it only before a restart in the body" },
 })
 module.record("FactOptions", "A fact", {
   { "assume", "any", "its value in a plan, if it is unknown there" },

@@ -11,6 +11,8 @@
 # In memory where there is room: a killed process loses nothing it has written, and hundreds of runs sync less slowly.
 worlds=$(mktemp -d -p "$([[ -w /dev/shm ]] && echo /dev/shm || echo "$PWD")" opshost-kill.XXXXXX)
 points=0
+# The exit code of a run that is through. A test sets 7 for a rollback that leaves steps without an undo.
+end_code=0
 # A short test tries only every nth point. KILL_OFFSET chooses other points; the long test, or its parts, try all.
 kill_step=${KILL_STEP:-${TEST_PARTS:-1}}
 kill_offset=$((${KILL_OFFSET:-${TEST_PART:-0}} % kill_step))
@@ -43,7 +45,7 @@ take_on() {
   for _ in 1 2 3; do
     code=0
     in_world "$name" "$OPSHOST" "$@" || code=$?
-    [[ $code == 0 ]] && return
+    [[ $code == "$end_code" ]] && return
   done
   echo "taken on three times, the last ended with $code:"
   cat "$TMPDIR/err"
@@ -79,7 +81,7 @@ every_point() {
   # shellcheck disable=SC2034  # for not_ok
   what="$phase"
   checks=$((checks + 1))
-  if ((code != 0)); then not_ok "without a kill, the command exited with $code: $(cat "$TMPDIR/err")"; fi
+  if ((code != end_code)); then not_ok "without a kill, the command exited with $code: $(cat "$TMPDIR/err")"; fi
   if ((number < 10 || points == before)); then not_ok "only $((points - before)) points"; fi
   echo "ok      $phase: $((points - before)) points"
   sort "$TMPDIR/points" | uniq -c

@@ -4,6 +4,7 @@
 #include <cstdlib>
 #include <filesystem>
 
+#include "host/runtime/journal/store/private_files.hpp"
 #include "host/runtime/log/log.hpp"
 
 namespace opshost::local {
@@ -31,6 +32,18 @@ void TempPlaces::add(std::string path) {
   const std::lock_guard lock(mutex_);
   if (deleted_) return delete_place(path);
   paths_.push_back(std::move(path));
+}
+
+void TempPlaces::keep(const std::string& path, const std::string& link) {
+  const std::lock_guard lock(mutex_);
+  std::error_code problem;
+  const auto whole = std::filesystem::absolute(path, problem);
+  if (!problem) std::filesystem::create_symlink(whole, link, problem);
+  if (!problem) std::erase(paths_, path);
+}
+
+void TempPlaces::release(const std::string& prefix) {
+  for (auto& path : journal::take_temp_paths(prefix)) add(std::move(path));
 }
 
 bool TempPlaces::has(const std::string& path) {

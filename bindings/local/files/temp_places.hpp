@@ -12,6 +12,11 @@ class TempPlaces {
 
   /// Any thread; call right after creating the path.
   void add(std::string path);
+  /// Lets the path outlive this process, and makes a link to it, by which a later one finds it. If the link cannot be
+  /// made, the path stays temporary.
+  void keep(const std::string& path, const std::string& link);
+  /// The reverse, for all links that begin with `prefix`.
+  void release(const std::string& prefix);
   /// True if the path is one of them, or inside one.
   bool has(const std::string& path);
   /// Deletes all paths with their content, and also those added later. Logs what cannot be deleted.

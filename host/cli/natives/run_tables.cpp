@@ -18,6 +18,7 @@
 #include "host/runtime/journal/store/run_index.hpp"
 #include "host/runtime/journal/store/run_summary.hpp"
 #include "host/runtime/journal/store/target_lock.hpp"
+#include "host/runtime/journal/stored_messages.hpp"
 #include "host/runtime/journal/subject_host.hpp"
 #include "host/runtime/log/log.hpp"
 #include "host/runtime/natives/declared.hpp"
@@ -334,7 +335,7 @@ Any queried_runs(const Any& query, std::optional<std::size_t> most) {
 }
 
 void replace_run(const Any& folder, const std::string& successor) {
-  (void)abandon_run(folder_of(folder), "replaced by the run " + successor);
+  (void)abandon_run(folder_of(folder), std::string(journal::stored_messages::kReplacedBy) + successor);
   log_for_run(successor);  // opening the other journal has changed that
 }
 

@@ -139,11 +139,14 @@ ValueList joined_facts(RunJournal& run, const notes::Note& note, std::string_vie
   return all;
 }
 
+bool has_ended(const History& history) {
+  const auto state = history.state();
+  return state == "done" || state == "rolled_back" || state == "partial";
+}
+
 /// A list of the last comparison (stdlib/internal/journal/last_comparison.lua). Empty unless the run has ended with it.
 ValueList compared(RunJournal& run, std::string_view list) {
-  const auto state = run.history().state();
-  const bool has_ended = state == "done" || state == "rolled_back" || state == "partial";
-  return has_ended ? joined_facts(run, notes::kComparison, list) : ValueList();
+  return has_ended(run.history()) ? joined_facts(run, notes::kComparison, list) : ValueList();
 }
 
 ValueList handlers_left_due(RunJournal& run) {
@@ -189,6 +192,7 @@ ValueMap run_facts(const char* kind, const journal::RunFolder& folder, const His
           {"folder", folder_table(folder)},
           {"state", history.state()},
           {"unfinished", history.unfinished()},
+          {"has_acted", history.has_acted()},
           {"rolled_back", history.rolled_back()},
           {"rolling_back", history.rolling_back()},
           {"has_ended_rollback", has_ended_rollback(history)},
@@ -214,6 +218,7 @@ Value commands_of(const std::optional<EndingText>& ending, const journal::RunFol
 
 /// What the run has left otherwise than it should be.
 void add_remains(ValueMap& report, RunJournal& run) {
+  report.emplace_back("left", has_ended(run.history()) ? joined_facts(run, notes::kLeft) : ValueList());
   report.emplace_back("not_undone", not_taken_back(run.history()));
   report.emplace_back("not_restored", not_restored(run));
   report.emplace_back("changes_remain", changes_remain(run));
@@ -271,8 +276,9 @@ void report_end(RunJournal& run, const std::string& state, const Value& value, c
                 const Error* overlooked, Runtime& runtime) {
   const auto& history = run.history();
   // The usual end has no text, and should not cost a second read of the journal.
-  const bool is_silent =
-      state == "done" && !history.unfinished() && notes::find(history, notes::kForeignBlocks) == nullptr;
+  const bool is_silent = state == "done" && !history.unfinished() &&
+                         notes::find(history, notes::kForeignBlocks) == nullptr &&
+                         notes::find(history, notes::kLeft) == nullptr;
   auto facts = run_facts("end", run.folder(), history);
   facts.emplace_back("ended_as", state);
   const auto ending = is_silent ? std::nullopt : ending_text(std::move(facts), nullptr, session, runtime);

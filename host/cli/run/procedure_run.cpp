@@ -136,7 +136,9 @@ int finish(Runtime& runtime, const Outcome& outcome, const Value& returned, std:
   if (exit_code == 0 && leaves_something) exit_code = static_cast<int>(ExitCode::cleanup_owed);
   if (exit_code == 0 && returned.field("is_incomplete") != nullptr) exit_code = static_cast<int>(ExitCode::partial);
   // The coordinator of a fleet has no other way to learn of them.
-  const bool tells_overlooked = exit_code == 0 || ((session.is_shard || ending.state == "partial") && outcome.returned);
+  const bool is_only_incomplete = exit_code == static_cast<int>(ExitCode::partial) && ending.state != "partial";
+  const bool tells_overlooked =
+      exit_code == 0 || is_only_incomplete || ((session.is_shard || ending.state == "partial") && outcome.returned);
   const auto overlooked = tells_overlooked ? overlooked_failures(runtime) : std::nullopt;
   if (overlooked && ending.state != "partial") exit_code = overlooked->exit_code;
   const auto* failure = overlooked ? &overlooked->error : outcome.returned ? nullptr : &outcome.error;

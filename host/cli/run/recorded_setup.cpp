@@ -250,7 +250,7 @@ ValueMap take_on_hosts(journal::RunJournal& run, const InventoryChoice& given, b
   InventoryChoice recorded{.file = text("file"), .limit = text("limit")};
   if (recorded.file) recorded.file = sources_in(checkout, *recorded.file);
   const bool keeps_limit = !given.limit || given.limit == recorded.limit;
-  const bool may_correct = recorded.file && keeps_limit;
+  const bool may_correct = recorded.file.has_value();
   const std::string advice = ". To take corrected connection details, resume with --edited --inventory FILE";
   const auto other_hosts = [&] {
     const auto limit = recorded.limit ? " --limit '" + *recorded.limit + "'" : "";
@@ -259,8 +259,10 @@ ValueMap take_on_hosts(journal::RunJournal& run, const InventoryChoice& given, b
                                           " and keeps those hosts; omit --inventory and --limit, or begin a new run" +
                                           (may_correct ? advice : ""));
   };
-  if (!keeps_limit) throw other_hosts();
+  if (!keeps_limit && !recorded.limit) throw other_hosts();
   ValueMap request;
+  // stdlib/internal/inputs/wider_limit.lua refuses a limit that is not wider.
+  if (!keeps_limit) request.emplace_back("wider_limit", *given.limit);
   if (checkout.bound) {
     // stdlib/internal/team/fetched.lua takes the hosts from this inventory.
     if (recorded.file) recorded.file = own_inventory(*recorded.file, given, checkout);
@@ -273,7 +275,7 @@ ValueMap take_on_hosts(journal::RunJournal& run, const InventoryChoice& given, b
     request.emplace_back("corrects_hosts", true);
     return request;
   }
-  if (given.file && (lasting_sources(*given.file) != recorded.file || given.limit != recorded.limit))
+  if (given.file && (lasting_sources(*given.file) != recorded.file || (recorded.limit && !given.limit)))
     throw other_hosts();
   use_inventory(recorded);
   std::string changed;

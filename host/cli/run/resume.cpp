@@ -33,7 +33,9 @@
 #include "host/runtime/journal/run_journal.hpp"
 #include "host/runtime/journal/run_start.hpp"
 #include "host/runtime/journal/run_state.hpp"
+#include "host/runtime/journal/store/run_index.hpp"
 #include "host/runtime/journal/store/run_summary.hpp"
+#include "host/runtime/journal/stored_messages.hpp"
 #include "host/runtime/log/log.hpp"
 #include "host/runtime/terminal/prompt.hpp"
 
@@ -212,6 +214,18 @@ journal::RunFolder run_named(const std::string& name, const std::string& mode) {
   return folder;
 }
 
+/// The latest run that has replaced this one, and whose rollback undoes both; else that run itself.
+journal::RunFolder last_successor(const journal::RunFolder& folder) {
+  const auto last = journal::is_given_up(folder) ? std::nullopt : journal::read_last(folder);
+  const auto id = last && last->kind == "abandon" ? journal::stored_messages::successor(last->text("reason")) : "";
+  const auto next = id > folder.id ? journal::run_with_id(id) : std::nullopt;
+  const auto start = journal::read_first(folder);
+  const auto next_start = next ? journal::read_first(*next) : std::nullopt;
+  if (!next || !start || !next_start || start->text("summary") != next_start->text("summary")) return folder;
+  say("The run " + folder.id + " was replaced by the run " + id + "; the rollback begins with that one.\n");
+  return last_successor(*next);
+}
+
 /// A fetched journal must not have a file outside of the checkout run, nor a plain script, which acts when it is
 /// loaded.
 lua::ScriptSource script_of_run(const std::string& name, const Checkout& checkout, Runtime& runtime) {
@@ -267,6 +281,18 @@ int take_on(const journal::RunFolder& folder, const std::string& asked, const Se
     mode = "plan rollback";
     plans = true;
   }
+  // Without a terminal, the question about edited files is one of those reasons.
+  const bool may_plan = mode == "rollback" && !has_old_rules && !journal::is_fleet(run->history());
+  if (may_plan && !options.edited && !Prompter::open()) {
+    try {
+      (void)check_files(*run, runtime, false, options, checkout);
+    } catch (const Error& error) {
+      if (error.code() != "answer.needed") throw;
+      refusal = ValueMap{{"code", error.code()}, {"message", error.message()}, {"detail", error.detail()}};
+      mode = "plan rollback";
+      plans = true;
+    }
+  }
   // This warns of a rollback that has nothing to undo.
   const bool is_idle = mode.ends_with("rollback") && !run->history().rolling_back() &&
                        call_front_end(runtime, "operator/idle_rollback", {folder_table(folder)}) == Value(true);
@@ -274,8 +300,10 @@ int take_on(const journal::RunFolder& folder, const std::string& asked, const Se
   const auto hosts = take_on_hosts(*run, session.inventory, options.edited, checkout);
   // The reviewer of the resume's plan has accepted the edits that it was made with.
   const bool is_reviewed = plan && !resumed_run_of(*plan).empty() && other_files(plan->document()).empty();
-  const auto edited =
-      has_old_rules ? std::vector<std::string>() : check_files(*run, runtime, plans || is_reviewed, options, checkout);
+  auto about_edits = options;
+  about_edits.edited = options.edited || !text_field(refusal, "code").empty();
+  const auto edited = has_old_rules ? std::vector<std::string>()
+                                    : check_files(*run, runtime, plans || is_reviewed, about_edits, checkout);
   go_to_folder_of(*run, checkout);
   plans ? runtime.begin_plan() : hold_to_plan(plan, runtime, *run, mode == "rollback" || options.without_plan);
   const auto script_name = checkout.here(run->history().start()->text("script"));
@@ -359,12 +387,16 @@ int with_reopened_run(const std::string& name, const std::string& mode, const Se
   journal::RunFolder folder;
   auto without_project = session;
   without_project.project = kNoProject;
+  without_project.inventory.limit.reset();
   try {
     folder =
         journal::find_run(fetch_team_run(name == "last" ? run_named(name, mode).id : name, session, options, modules));
+    if (mode.ends_with("rollback")) folder = last_successor(folder);
     const bool is_given_up = journal::is_given_up(folder);
     const auto checkout = is_given_up ? Checkout() : choose_checkout(folder, session, options);
-    runtime = open_session(is_given_up ? without_project : with_recorded_setup(session, folder, checkout), modules);
+    auto setup = is_given_up ? without_project : with_recorded_setup(session, folder, checkout);
+    setup.inventory.limit.reset();  // it selects from the run's own inventory (take_on_hosts)
+    runtime = open_session(setup, modules);
     return take_on(folder, mode, session, options, checkout, *runtime, then);
   } catch (const Error& error) {
     if (error.code().starts_with("usage.")) throw;

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "host/runtime/journal/notes.hpp"
 #include "host/runtime/journal/subject_host.hpp"
 
 namespace opshost::journal {
@@ -83,6 +84,7 @@ void History::apply(const Record& record) {
     // Each owner has its own paths (notes.hpp).
     const auto owner = record.text("owner");
     recorded_[kind + (owner.empty() ? "" : " " + owner) + ":" + path] = record;
+    if (owner == notes::kWithoutPast.owner) forget_past();
   }
   if (kind == "group" || kind == "try") return apply_group(record);
   if (kind == "start") start_ = record;
@@ -91,8 +93,10 @@ void History::apply(const Record& record) {
   if (kind == "cleanup") return apply_cleanup(record);
   if (kind == "rollback") return apply_rollback(record);
   if (kind == "result") return apply_result(record);
-  if (kind == "answer")
-    answers_[path] = {record.text("kind"), record.value("value"), record.number, record.text("no_return")};
+  if (kind == "answer") {
+    answers_[path] = {record.text("kind"), record.value("value"), record.number, record.text("no_return"),
+                      record.text("text")};
+  }
   if (kind == "file") files_.emplace_back(record.fields);
   if (kind == "log") logs_.emplace(path, record.text("text"));
   if (kind == "target") later_targets_.insert(record.text("name"));
@@ -142,6 +146,7 @@ void History::apply_step(const Record& record) {
   step.at = record.text("at");
   step.has_undo = record.flag("undo");
   step.is_of_block = record.flag("block");
+  step.is_of_replaced_run = record.field("of_run") != nullptr;
   step.handlers = record.texts("handlers");
   step.subjects = record.texts("subjects");
   if (record.field("no_return") != nullptr) step.no_return = record.text("no_return");
@@ -261,7 +266,7 @@ std::uint64_t History::last_sent(const Step& step) const {
   for (auto i = step.changes.size(); i-- > 0;) {
     if (const auto* one = change(step.changes[i]); one->sent()) return one->record;
   }
-  return 0;
+  return step.is_of_replaced_run ? step.begun : 0;
 }
 
 bool History::sent_any_change(std::uint64_t after_record) const {

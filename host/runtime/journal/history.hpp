@@ -48,6 +48,7 @@ struct Step {
   std::vector<Record> calls;          ///< the `call` and `return` records of the current attempt
   std::uint64_t reopened_at = 0;      ///< record at which a clean-up last reopened it
   bool is_of_block = false;           ///< it enters, verifies or leaves a ctx:during: nothing undoes or reopens it
+  bool is_of_replaced_run = false;    ///< a rollback has copied it from there, where it has sent its changes
 
   [[nodiscard]] bool finished() const { return state == "done" || state == "already" || state == "skipped"; }
   /// Finished and not reopened.
@@ -68,6 +69,7 @@ struct Answer {
   Value value;
   std::uint64_t record = 0;
   std::string no_return;  ///< see Step
+  std::string text;       ///< of the question
 };
 
 /// Work that the operator has skipped.
@@ -134,6 +136,8 @@ class History {
   [[nodiscard]] std::vector<std::string> done_by_hand() const;
   /// True if the run may have changed something: a change was or may have been sent, or a person did a manual step.
   [[nodiscard]] bool has_acted() const { return sent_any_change() || !done_by_hand().empty(); }
+  /// The same without the site's `begin` hook and the clean-ups. Until then a run locks nothing, and has no past.
+  [[nodiscard]] bool has_own_change() const;
   /// A fact, try, require or mark; nullptr: not recorded.
   [[nodiscard]] const Record* recorded(const std::string& kind, const std::string& path) const;
   [[nodiscard]] const std::map<std::string, Record>& recorded() const { return recorded_; }
@@ -172,8 +176,8 @@ class History {
   [[nodiscard]] bool is_bound_to_rollback() const;
   /// See run_state.hpp.
   [[nodiscard]] std::string state() const;
-  /// True if the run needs a resume or a clean-up: it has acted and is neither done nor abandoned, or a clean-up is
-  /// owed.
+  /// True if the run needs a resume or a clean-up: it has a change of its own and is neither done nor abandoned, or a
+  /// clean-up is owed.
   [[nodiscard]] bool unfinished() const;
   /// The same, if the run ended now in this state.
   [[nodiscard]] bool unfinished_as(const std::string& state) const;
@@ -197,6 +201,8 @@ class History {
   void apply_group(const Record& record);
   void apply_rollback(const Record& record);
   void apply_result(const Record& record);
+  void forget_past();
+  void forget_replaced_steps();
   void withdraw_rollback();
   void forget_withdrawn_undos();
   void reopen_after(const Cleanup& cleanup);

@@ -1,5 +1,6 @@
 // The transitions between the states of a run; run_state.hpp says what each state allows.
 #include <algorithm>
+#include <array>
 #include <utility>
 
 #include "host/runtime/journal/fleet/shard_journal.hpp"
@@ -21,6 +22,7 @@ bool History::is_in_empty_rollback() const { return !result_ && process_.tried_r
 
 void History::note_process_gone() {
   if (!is_in_empty_rollback()) return;
+  forget_replaced_steps();
   if (rolling_back()) withdraw_rollback();
   if (process_.mode != "rollback") return;
   result_ = result_before_;
@@ -68,6 +70,7 @@ void History::apply_result(const Record& record) {
   const auto* error = record.field("error");
   left_plan_ = left_plan_ || (error != nullptr && text_field(*error, "code") == "gate.not_planned");
   result_ = process_.result = record;
+  if (!is_bound_to_rollback()) forget_replaced_steps();
   if (rolling_back() && !is_bound_to_rollback()) withdraw_rollback();
   // Before format 5, a rollback that had sent nothing also ended in this state.
   const bool is_outdated = record.text("state") == "rollback failed" && !rolling_back();
@@ -81,6 +84,11 @@ void History::apply_result(const Record& record) {
   } else if (process_.mode == "cleanup" && result_before_ && result_before_->field("value") != nullptr) {
     result_->fields.emplace_back("value", *result_before_->field("value"));
   }
+}
+
+// The run may go forward again, and its script does not have them.
+void History::forget_replaced_steps() {
+  std::erase_if(steps_, [](const auto& step) { return step.second.is_of_replaced_run; });
 }
 
 void History::withdraw_rollback() {
@@ -118,7 +126,31 @@ bool History::unfinished() const { return !abandoned_ && unfinished_as(state());
 bool History::unfinished_as(const std::string& state) const {
   if (start() != nullptr && start()->flag("prompt")) return false;  // it has no goal that it could miss
   if (!owed().empty() || state == "partial") return true;
-  return state != "done" && state != "rolled_back" && has_acted();
+  return state != "done" && state != "rolled_back" && has_own_change();
+}
+
+bool History::has_own_change() const {
+  const auto is_own = [](const std::string& path) { return !is_cleanup(path) && !is_of_begin_hook(path); };
+  return std::ranges::any_of(changes_, [&](const auto& one) { return one.second.sent() && is_own(one.second.step); }) ||
+         std::ranges::any_of(done_by_hand(), is_own);
+}
+
+// The answers stay. So does a step with a change that was not sent, because no id of a change may be used again.
+void History::forget_past() {
+  // The facts that describe the run, and the marks that describe how far its script has come.
+  constexpr std::array<std::string_view, 6> kLastingFacts{"generated_secret", "has_hook",      "hooks_apply",
+                                                          "k8s_cluster",      "script_edited", "wider_limit"};
+  constexpr std::array<std::string_view, 2> kPassingMarks{"handled", "variables"};
+  std::erase_if(steps_, [](const auto& one) { return one.second.changes.empty() && !is_of_begin_hook(one.first); });
+  std::erase_if(groups_, [](const auto& one) { return !is_of_begin_hook(one.first); });
+  std::erase_if(recorded_, [&](const auto& one) {
+    const auto& [key, record] = one;
+    // The path of a note may begin with words of its own.
+    if (key.contains("site: begin")) return false;
+    const auto owner = record.text("owner");
+    return record.kind == "mark" ? std::ranges::contains(kPassingMarks, owner)
+                                 : !std::ranges::contains(kLastingFacts, owner);
+  });
 }
 
 }  // namespace opshost::journal

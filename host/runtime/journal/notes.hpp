@@ -18,6 +18,7 @@ inline constexpr Note kScriptFact{"fact", "script_fact", ""};
 inline constexpr Note kComparison{"fact", "comparison", "result of the last comparison"};
 inline constexpr Note kForeignBlocks{"fact", "foreign_blocks", "blocks of foreign runs"};
 inline constexpr Note kHandlersLeftDue{"fact", "handlers_left_due", "handlers left due"};
+inline constexpr Note kLeft{"fact", "left", "what is left"};
 inline constexpr Note kNeedsNoUndo{"mark", "needs_no_undo", "needs no undo: "};
 inline constexpr Note kNoChange{"fact", "no_change", "no change by "};
 inline constexpr Note kNotRestored{"fact", "not_restored", "not restored: "};
@@ -25,6 +26,7 @@ inline constexpr Note kOldContent{"fact", "old_content", "steps with old content
 inline constexpr Note kOrderedTask{"fact", "ordered_task", "manual task with an undo: "};
 inline constexpr Note kReplaces{"mark", "replaces", "replaces "};
 inline constexpr Note kStateLeft{"fact", "state_left", "state left by "};
+inline constexpr Note kWithoutPast{"mark", "without_past", "the resume begins without a past"};
 
 /// The last record of the note with this key; nullptr: none. A record without an owner belongs to its path.
 inline const Record* find(const History& history, const Note& note, const std::string& key = {}) {

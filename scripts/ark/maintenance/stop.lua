@@ -84,7 +84,7 @@ local function stop_broker(ctx, world, broker)
       local entry, is_known = name_servers.entry_of(world, broker)
       return is_known and not entry, is_known and "the brokers the name servers list" or "no name server can be queried"
     end)
-  end)
+  end, { in_rollback = false })
 end
 
 -- 2.3.1: other middleware ---------------------------------------------------------------------------------------------
@@ -99,7 +99,7 @@ local function stop_middleware(ctx, world, part)
   end
   if part ~= "middleware" then return stop_last() end
   ctx:guard("the middleware's ZooKeeper keeps its quorum", function() return checks.keeps_quorum(world) end,
-    stop_last)
+    stop_last, { in_rollback = false })
 end
 
 -- 2.3.2: control databases --------------------------------------------------------------------------------------------
@@ -151,7 +151,7 @@ local function stop_side(ctx, world, of, alone, is_switched)
   local impact = of.side.role == "RW" and not is_switched and of.pair.name .. " is read-only until the host is back"
   ctx:guard("the other side of " .. of.pair.name .. " carries it", function()
     return control_databases.survivor(world, of)
-  end, function() stop_server(ctx, world, name, impact or nil) end)
+  end, function() stop_server(ctx, world, name, impact or nil) end, { in_rollback = false })
 end
 
 local function stop_databases(ctx, world)
@@ -174,7 +174,7 @@ local function stop_base(ctx, world)
     for _, container in ipairs(docker_service.base_in_stop_order(world.before)) do
       if container.running then container_steps.stop(ctx, world.machine, container, world.grace) end
     end
-  end)
+  end, { in_rollback = false })
 end
 
 local function await_last_container(ctx, world)

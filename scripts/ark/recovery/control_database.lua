@@ -149,7 +149,7 @@ local function open(ctx, world, of, has_partner, is_early)
     if not has_partner then database_steps.await_relay_log(ctx, world, of, is_early) end
     local levelled = has_partner and not is_early and database_steps.await_level(ctx, world, of)
     database_steps.open_for_writing(ctx, world, of, not has_partner, levelled)
-  end)
+  end, { in_rollback = false })
 end
 
 -- Offers to open the primary before its replica is repaired. That loses nothing if the primary has all changes of the
@@ -172,7 +172,7 @@ local function open_early(ctx, world, of, why)
   ctx:guard("the primary has all changes", function()
     local lack = control_databases.lack(world, of)
     return lack == nil, lack or "it is in sync"
-  end, function() open(ctx, world, of, true, true) end)
+  end, function() open(ctx, world, of, true, true) end, { in_rollback = false })
   ctx:log(("%s is writable again, and has no redundancy until %s is repaired"):format(of.pair.name, place(of.other)))
   return true
 end

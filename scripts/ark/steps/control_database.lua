@@ -161,7 +161,7 @@ function M.open_for_writing(ctx, world, of, partner_dead, levelled)
       end,
       run = function() control_databases.run_sql(world, name, library:command "commands.open_for_writing") end,
     })
-  end)
+  end, { in_rollback = false })
 end
 
 return M

@@ -52,7 +52,7 @@ end
 
 --- Calls `body`, which stops a program that tasks need: no change is sent while a dump runs.
 function M.while_none_runs(ctx, machines, body)
-  return ctx:guard("no backup runs", function() return M.none_runs(machines) end, body)
+  return ctx:guard("no backup runs", function() return M.none_runs(machines) end, body, { in_rollback = false })
 end
 
 return M

@@ -168,7 +168,7 @@ function M.guard_undo(ctx, upgrade, node, body)
   ctx:guard("the others serve", function() return may_stop_in_rollback(upgrade, node) end, function()
     -- The old version starts only with config databases that are in sync.
     config_checks.while_level(ctx, upgrade.config, body)
-  end)
+  end, { in_rollback = false })
 end
 
 return M

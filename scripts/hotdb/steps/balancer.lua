@@ -41,7 +41,7 @@ function M.drain(ctx, member, stop)
   end
   local by_hook = site_hooks.step(ctx, "out of the balancer", member.out, {
     title = ("put %s back into the load balancer"):format(args.host),
-    run = function() ctx:guard(args.host .. " serves", serves, put_back) end })
+    run = function() ctx:guard(args.host .. " serves", serves, put_back, { in_rollback = false }) end })
   if not by_hook then ctx:manual("out of the balancer", member.out) end
   if by_hook and by_hook.changed then return end
   stop.undo_title = "start the compute node with its old version, and put it back into the load balancer"

@@ -199,7 +199,7 @@ function M.rebuild(ctx, pair, primary, options)
       program_steps.start(ctx, backup, goal)
       M.start_keepalived(ctx, pair, backup, keep)
     end)
-  end)
+  end, { in_rollback = false })
   M.await_well(ctx, pair, primary, ports)
 end
 

@@ -70,7 +70,7 @@ local function stop_all(ctx, upgrade, world, order, keepalived)
         program_steps.stop(ctx, node, node_upgrade.goal_before(upgrade, node, WAITING))
       end
     end
-  end)
+  end, { in_rollback = false })
 end
 
 local function start(ctx, upgrade, node)
@@ -86,7 +86,7 @@ local function replace_all(ctx, upgrade, world)
   -- Somebody may have started a node that was switched off.
   ctx:guard("the nodes are stopped", function() return node_upgrade.are_stopped(upgrade, order) end, function()
     for _, node in ipairs(order) do folder_steps.replace_node(ctx, upgrade, node) end
-  end)
+  end, { in_rollback = false })
   for i = #order, 1, -1 do
     start(ctx, upgrade, order[i])
     if keepalived.runs[order[i].name] then pair_steps.start_keepalived(ctx, keepalived.pair, order[i]) end
@@ -117,7 +117,8 @@ function M.upgrade(ctx, upgrade, world)
       if not serves then ctx:refuse("the center is down, so the recovery room stays up; start the center", state) end
     end)
   end
-  ctx:guard("the recovery room serves nobody", check, function() replace_all(ctx, upgrade, world) end)
+  ctx:guard("the recovery room serves nobody", check, function() replace_all(ctx, upgrade, world) end,
+    { in_rollback = false })
 end
 
 return M

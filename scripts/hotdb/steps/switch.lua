@@ -45,7 +45,7 @@ local function first_aid(ctx, pair, to, world)
         end,
         timeout = site.times.storage,
       })
-    end)
+    end, { in_rollback = false })
     return true
   end, { "procedure.goal", "procedure.guard", "mysql.*" }) == true
 end
@@ -75,7 +75,7 @@ local function go_back(ctx, pair, from, goal, world)
   ctx:guard(to.name .. " serves no clients", is_closed, function()
     local name = ("start the compute node on %s again"):format(from.name)
     program_steps.start(ctx, from, ops.table.merge(goal, { step = name, keep = true }))
-  end)
+  end, { in_rollback = false })
   pair_steps.await_service(ctx, pair, from, world.address, world.ports[from.name].service)
   local _, failure = ctx:try("backup", function()
     program_steps.start(ctx, to, { ports = world.ports[to.name], keep = true, user = goal.user,
@@ -109,7 +109,7 @@ function M.switch(ctx, pair, from, goal, ports, way_on, confirm)
     ctx:offer_rollback_if(function() return (pair:serves(from, world.address, ports[from.name].service)) end)
     ctx:section("2.4.5.1", function()
       ctx:guard(to.name .. " can take over", function() return pair_checks.can_take_over(pair, from, ports) end,
-        function() program_steps.stop(ctx, from, goal) end)
+        function() program_steps.stop(ctx, from, goal) end, { in_rollback = false })
     end)
     return ctx:section("2.4.5.2", {
       deviation = "Sends `online` if the service port stays closed. If that fails too, starts the old primary again.",

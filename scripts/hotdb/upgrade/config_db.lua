@@ -74,7 +74,7 @@ local function run(ctx, p)
   end
   -- The rule was not asked about SQL for nodes that are stopped: they have to stay so.
   ctx:section("2.2.2", function()
-    if keep then change() else ctx:guard("no node runs", none_runs, change) end
+    if keep then change() else ctx:guard("no node runs", none_runs, change, { in_rollback = false }) end
   end)
   health.close(ctx, { hosts = hosts, programs = { node }, before = { [node.name] = state },
     switched_off = { [node.name] = not ops.list.contains(nodes.names, node.name) } })

@@ -17,7 +17,7 @@ local function upgrade_one(ctx, upgrade, program, nodes, goal)
     ctx:log(("no compute node was connected with the listener on %s (port %d)"):format(program.name, port))
   end
   local function while_idle(stop)
-    ctx:guard("no SQL is under way", function() return listeners.becomes_idle(nodes) end, stop)
+    ctx:guard("no SQL is under way", function() return listeners.becomes_idle(nodes) end, stop, { in_rollback = false })
   end
   local settings, after = upgrade.settings[program.name], program_upgrade.goal_after(upgrade, program, goal)
   after.around_undo = while_idle

@@ -68,7 +68,7 @@ local function run(ctx, p)
   ctx:guard("no node runs", function() return node_upgrade.nothing_runs(upgrade) end, function()
     ctx:section("2.2.2", function() config_steps.upgrade(ctx, upgrade) end)
     ctx:each(upgrade.pending, {}, function(node) folder_steps.replace_node(ctx, upgrade, node) end)
-  end)
+  end, { in_rollback = false })
   node_upgrade.end_way_back(ctx, upgrade, " to leave it so")
   -- This procedure rolls a failure back at once; a resume comes later. Of several nodes the first ones serve while the
   -- last one fails.

@@ -55,7 +55,7 @@ end
 function M.while_dispensable(ctx, servers, server, allow_stall, body)
   ctx:guard("the primary can do without " .. server.name, function()
     return M.is_dispensable(servers, server.name, allow_stall)
-  end, body)
+  end, body, { in_rollback = false })
 end
 
 --- Refuses a server that opshost cannot restart, or that would start as a second primary.
@@ -248,7 +248,8 @@ function M.as_administrator(ctx, server, name, body)
     end)
     if is_on then
       ctx:cleanup("forbid local writes", function() server.db:set_global("super_read_only", "ON") end)
-      ctx:step("allow local writes", { run = function() server.db:set_global("super_read_only", "OFF") end })
+      ctx:step("allow local writes", { needs_no_undo = true,
+        run = function() server.db:set_global("super_read_only", "OFF") end })
     end
     body()
   end)

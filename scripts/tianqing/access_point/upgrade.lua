@@ -231,7 +231,7 @@ local function add_port(ctx, world, new, path, md5)
       done = function() return has_port(world) end,
       run = function() world.first:run(library:command "commands.add_port", { cwd = paths.of(new).saas }) end,
     })
-  end)
+  end, { in_rollback = false })
 end
 
 local function install(ctx, world, new, path, before)

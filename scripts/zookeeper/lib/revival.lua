@@ -158,7 +158,7 @@ local function join(ctx, job, other, has_quorum)
       if not has_quorum then allow_vote(ctx, member, has_started) end
     end
     start(ctx, member)
-  end)
+  end, { in_rollback = false })
   if not has_quorum then return end
   ctx:wait("in sync", function() return health.stay_in_sync(job.group, { member }) end,
     { timeout = times.start, every = 0.5, recheck = false })
@@ -216,7 +216,7 @@ local function start_leader(ctx, job, p, may_fail)
       end
       if raises then preference.raise(ctx, leader, plan.epoch) end
       start(ctx, leader)
-    end)
+    end, { in_rollback = false })
   end
   if may_fail then return (select(2, ctx:try(leader.name, steps, { "procedure.failed", "ssh.exit" }))) end
   ctx:group(leader.name, steps)

@@ -151,6 +151,7 @@ local function lines_of(run)
   section("differences", text.map(compared.differences, comparison.line))
   section("not checked", text.map(compared.not_checked, comparison.line))
   section("due handlers", run:handlers_left_due())
+  section("left", run:findings())
   section("answers", answers(run))
   section("backups", text.map(run:backups(), function(backup)
     return ("%s: %s:%s"):format(backup.step, backup.host, backup.path)
@@ -175,16 +176,15 @@ local function lines_of(run)
   return lines
 end
 
---- Has `backups`, `differences`, `not_checked` and `not_restored` only if the run has any.
+--- Has `backups`, `differences`, `left`, `not_checked` and `not_restored` only if the run has any.
 ---@param folder { id: string, path: string }
 ---@return string
 local function json_of(folder)
   local json = native.run_json(folder)
   local function has(part) return json:find(part, 1, true) ~= nil end
   local is_open = (native.run_summary(folder) or {}).unfinished or has('"obstacles"')
-  if not (is_open or has(notes.comparison:start()) or has(notes.not_restored:start()) or has("backup")) then
-    return json
-  end
+  local signs = { notes.comparison:start(), notes.not_restored:start(), notes.left:start(), "backup" }
+  if not (is_open or text.any(signs, has)) then return json end
   local run = Run.read(folder, 0)
   local usual, members = run.commands, ""
   run.commands = next_commands.of(run)
@@ -192,7 +192,9 @@ local function json_of(folder)
   if has_later_runs or run.commands ~= usual then json = native.run_json(folder, command.documents(run.commands)) end
   local lists = run:comparison()
   lists.not_restored, lists.backups = run:not_restored(), run:backups()
-  for _, name in ipairs { "backups", "differences", "not_checked", "not_restored" } do
+  local has_ended = run.state == "done" or run.state == "rolled_back" or run.state == "partial"
+  lists.left = has_ended and native.internal("journal/left").of(run) or {}
+  for _, name in ipairs { "backups", "differences", "left", "not_checked", "not_restored" } do
     members = members .. (lists[name][1] and (',"%s":%s'):format(name, native.json_text(lists[name])) or "")
   end
   return json:sub(1, -2) .. members .. "}"

@@ -21,10 +21,17 @@ local LEAVE_TIMEOUT = 120
 
 ---@param block procedure.Block
 ---@param body function
+---@param deferred_enter function?  is called before the first work of the body
 ---@return boolean ok
 ---@return any value  or the failure
-local function call_body(block, body)
-  local ok, value = raw_pcall(frames.within, block.name, body, { block = block })
+local function call_body(block, body, deferred_enter)
+  local function call() return raw_pcall(frames.within, block.name, body, { block = block }) end
+  local ok, value
+  if deferred_enter then
+    ok, value = native.internal("engine/deferred_enter").around(block, deferred_enter, call)
+  else
+    ok, value = call()
+  end
   if ok and run.mode ~= "plan" and block:phase() == "ended" then block:restore_variables("leave") end
   if ok then return true, value end
   return planned.pass_group(block.path, "block", value)
@@ -35,9 +42,12 @@ end
 ---@return any
 local function plan(block, body)
   local block_plan = native.internal("engine/plans/block_plan")
-  local result = block_plan.enter(block, "", 1)
-  local ok, value = call_body(block, body)
+  local result, is_entered
+  local function enter() result, is_entered = block_plan.enter(block, "", 1), true end
+  if not block.options.defers_enter then enter() end
+  local ok, value = call_body(block, body, not is_entered and enter or nil)
   if not ok then raw_error(value, 0) end
+  if not is_entered then return value end
   block_plan.finish(block, "", function()
     if result then block_plan.leave(block, "", 1, result.value) end
     return result ~= nil
@@ -160,12 +170,15 @@ local function run_block(block, body)
   if not block.frame.settled and phase ~= "ended" then check_host_not_failed(block) end
   if not block.frame.settled and phase == "returned" and expiry.asks_to_repeat(block) then phase = block:phase() end
   -- A body that has returned before is entered only if one of its steps has to run again.
-  if not block.frame.settled and phase ~= "returned" and phase ~= "ended" then
+  local is_due = not block.frame.settled and phase ~= "returned" and phase ~= "ended"
+  local function enter() attempt(block, "enter", block.begin_work) end
+  if is_due then
     person.await_decision()
     steps.check_may_begin(block.path, not phase)
-    attempt(block, "enter", block.begin_work)
   end
-  local ok, value = call_body(block, body)
+  if is_due and not block.options.defers_enter then enter() end
+  local ok, value = call_body(block, body, is_due and block.options.defers_enter and enter or nil)
+  if ok and is_due and not block:phase() then block:set_phase("ended") end
   -- The replay of a finished ctx:try ends at the step that had failed. If that has failed the block, it stays.
   local has_ended = ok or frames.is_unwinding(value)
   if not ok and has_ended and phase == "working" then raw_error(value, 0) end

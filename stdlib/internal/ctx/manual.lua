@@ -154,6 +154,7 @@ local function ask(path, name, options)
   asked.is_perishable = is_rechecked(name, options)
   function asked.before(outdated)
     is_new = true
+    if not native.has_own_change() then notes.first_task():set(true) end
     if outdated then
       asked.shown = ("This task was already confirmed %s. Do not repeat it, but check that its result still holds.\n"
         .. "The task was: %s\nIf the result holds, type: %s"):format(confirmed_text(path), options.text, options.answer)

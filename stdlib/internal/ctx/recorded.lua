@@ -166,7 +166,8 @@ function recorded.guard(name, fn, body, options)
   if options.in_rollback then return frames.enclosed({ guard = guarded }, guarded, body) end
   if not frames.collects_checks(frame) then return guarded(body) end
   return frames.enclosed({ check = { path = path, noun = "guard", frame = frame, timeout = 0, every = 0,
-    is_current = true, ask = function() return frames.reading(ask) end } }, guarded, body)
+    is_current = true, protects_undos = options.in_rollback == nil,
+    ask = function() return frames.reading(ask) end } }, guarded, body)
 end
 
 return recorded

@@ -53,6 +53,7 @@ local text = native.internal("front/text")
 ---@field is_foreign boolean?  this process has found the state, and has not made it its own
 ---@field is_found_in_effect boolean?  in a rollback, although the run has left it (rollback/found_state.lua)
 ---@field is_starting boolean?  this process has called `leave`, and the `verify` after it has not passed
+---@field deferred_enter function?  until its body reaches work (deferred_enter.lua)
 ---@field private attempted_before_rollback integer?
 ---@field is_found_ended boolean?  `active` is false, although the run has not left it
 ---@field private entering userdata?  a latch for other fibers of its body
@@ -321,7 +322,7 @@ function Block:question_before_leaving(has_failed)
     attempted = self.attempted_before_rollback or attempted
     self.attempted_before_rollback = attempted
   end
-  local question = decision.about_block(self.path, attempted) --[[@as procedure.Asked]]
+  local question = decision.about_block(self.path, attempted, notes.numbered_keys():read()) --[[@as procedure.Asked]]
   question.text = ('The work inside "%s" has failed or was interrupted, and the block has no `verify` that could show'
     .. " whether it is safe to leave.\n"):format(self.path)
   return question

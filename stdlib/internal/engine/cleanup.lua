@@ -25,37 +25,6 @@ local cleanup_before = {}
 ---@return string?  the path of the clean-up that was registered right before it
 function cleanup.before(path) return cleanup_before[path] end
 
---- True if the clean-up that was registered right before this step has sent a change.
----@param path string  of the step
----@return boolean
-local function has_reverted(path)
-  local record = cleanup_before[path] and native.step_state(step_kind.cleanup_of(cleanup_before[path]))
-  return record and record.changed or false
-end
-
---- A clean-up runs before the rollback. So the undos of the steps after a stop, for example, find a running service.
----@param undos procedure.Undo[]  in their order
-function cleanup.warn_of_undos(undos)
-  for position, undo in ipairs(undos) do
-    local step = step_kind.forward(undo.path)
-    local path = cleanup_before[step]
-    local prefix, exposed = step_kind.undo_of(undo.frame.path == "" and "" or undo.frame.path .. "/"), nil
-    for i = 1, has_reverted(step) and position - 1 or 0 do
-      local later = undos[i]
-      if later.path:sub(1, #prefix) == prefix then
-        -- A script with a handler restarts its service itself.
-        if later.options.is_handler then return end
-        exposed = exposed or later.path
-      end
-    end
-    if exposed then
-      return native.warn(('the clean-up "%s" has already run. If it has reverted the step "%s", then "%s" runs without'
-        .. " the effect of that step. A service that runs again would keep the new configuration: restart it after"
-        .. " the rollback, or use ctx:handler"):format(path, step, exposed))
-    end
-  end
-end
-
 local function add(frame, entry, is_new)
   if is_new then native.record("cleanup", { path = entry.path, group = frame.path, state = "registered" }) end
   frame.cleanups = frame.cleanups or {}

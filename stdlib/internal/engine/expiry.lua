@@ -81,7 +81,7 @@ end
 function expiry.confirm_undos(block)
   if not expiry.is_recorded(block) then return end
   if not text.map(block:sent_undos(), function(undo) return undo.attempted > last_entry(block) end)[1] then return end
-  doubt.halt { path = block.path, key = ("%s (ended in the rollback)@%d"):format(block.path, last_entry(block)),
+  doubt.halt { path = block.path, key = doubt.key(block.path, last_entry(block), "ended in the rollback"),
     text = ('The state of "%s" has ended before its `verify` had passed, and may have reverted the undos inside it.\n')
       :format(block.path), frame = block.frame, choices = { "continue" }, in_tests = "continue",
     meanings = { continue = "you have checked that the undos still hold" } }
@@ -93,7 +93,7 @@ end
 function expiry.asks_to_repeat(block)
   if not applies(block) then return false end
   if not expiry.is_recorded(block) and (is_being_left(block) or not has_ended(block)) then return false end
-  local answer = doubt.halt { path = block.path, key = ("%s (ended)@%d"):format(block.path, last_entry(block)),
+  local answer = doubt.halt { path = block.path, key = doubt.key(block.path, last_entry(block), "ended"),
     text = ('The state of "%s" has ended before its `verify` had passed, and may have reverted the work inside it.\n')
       :format(block.path), frame = block.frame, choices = { "repeat", "continue" }, in_tests = "continue",
     meanings = { ["repeat"] = "enter the block again, and repeat its body",

@@ -67,7 +67,7 @@ function hook_actions.apply(options, entries, about, is_handler)
   local own = action and not is_handler and for_site(options) or copy_of(options)
   own.for_undo = undo and for_site(options) or options
   if action then
-    function own.run() return frames.scoped(scope, action, context, about) end
+    function own.run() return frames.marked("is_in_hook", frames.scoped, scope, action, context, about) end
     own.roots = { run = action, done = options.done, verify = options.verify }
     -- A title would hide the site's commands on the page of a plan.
     own.title = nil

@@ -2,6 +2,7 @@
 -- host/runtime/journal/run_state.cpp refuses a rollback once one of them may have sent a change.
 local native = ...
 
+local doubt = native.internal("operator/questions/doubt")
 local run = native.internal("process/run")
 local frames = native.internal("process/frame")
 local rejected = native.internal("journal/rejected")
@@ -157,7 +158,7 @@ end
 ---@return procedure.Asked[]
 function no_return.questions()
   return text.map(native.rolling_back() and {} or no_return.doubtful, function(one)
-    return { path = one.path, key = ("%s (no return)@%d"):format(one.path, one.record),
+    return { path = one.path, key = doubt.key(one.path, one.record, "no return"),
       text = ("The run had reached the point of no return %s. It then failed, and %s. A rollback would discard what has"
         .. " happened since.\n"):format(one.point, one.what),
       choices = { "continue" }, in_tests = "continue", frame = one.frame,

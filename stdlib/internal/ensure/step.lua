@@ -64,6 +64,16 @@ local function exclusively(key, fn)
   return turns:take(key, "another step on " .. key, fn)
 end
 
+--- Enters a deferred block, unless the goals hold. The step then checks them again, because a stop may alter them.
+---@param ready ensure.Ready
+local function enter_for_work(ready)
+  local difference = native.internal("ensure/resume/difference")
+  local has_work = native.internal("front/text").any(ready.goals, function(goal)
+    return goal.is_event or not difference.is_none(difference.probe(goal.check, ready.step))
+  end)
+  if has_work then native.internal("engine/deferred_enter").now() end
+end
+
 ---@param ready ensure.Ready
 ---@return table  StepOptions
 local function options_of(ready)
@@ -99,7 +109,6 @@ local function options_of(ready)
     local to_apply = open or pending or {}
     pending = nil
     records.write(ready)
-    if run.resuming and run.mode == "run" then native.internal("ensure/resume/later_work")(ready) end
     if is_reopened then native.internal("journal/undo_order").release(step.path) end
     for _, goal in ipairs(to_apply) do goal.apply(step) end
     is_applied = true
@@ -127,8 +136,6 @@ end
 return function(target, default_name, given, ...)
   local goals = { ... }
   local key = target:step_key(default_name, given)
-  local trial = records.trials[native.fiber()]
-  if trial then return trial(key, goals) end
   local dropped = given.name and run.id and run.resuming and native.internal("resume/dropped_steps")
   if dropped and dropped.is_active and dropped.is_edited and goals[1].is_path and not goals[2] then
     key = native.internal("ensure/resume/corrected_path")(key, goals[1].subject)
@@ -137,6 +144,7 @@ return function(target, default_name, given, ...)
   local ready = { target = target, step = step, goals = goals, kind = default_name:match("^%S+"), given = given,
     arguments = records.take_arguments(), subjects = {}, frame = frames.current() }
   for i, goal in ipairs(goals) do ready.subjects[i] = target.id .. " " .. goal.subject end
+  if ready.frame.is_in_ready_step then enter_for_work(ready) end
   function ready.wanted_now() return records.wanted(ready) end
   function ready.wanted_before() return records.read(step.path).wanted end
   if run.resuming and run.mode == "run" then native.internal("ensure/resume/recheck")(ready) end

@@ -62,9 +62,6 @@ return function()
   end)
   native.warn(lines[1] and ("the run takes these connection details from %s:%s"):format(file, table.concat(lines))
     or ("the inventory %s has no other connection details for the hosts of the run"):format(file))
-  if ignored[1] then
-    native.warn("the run keeps its original values of these variables, which a new run will update: "
-      .. table.concat(text.unique(ignored), ", "))
-  end
+  chosen.unused_variables = text.unique(ignored)
   return hosts
 end

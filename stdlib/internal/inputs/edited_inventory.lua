@@ -1,5 +1,5 @@
 -- A run keeps the variables with which it began, so a correction of group_vars does not reach it. A resume says so.
--- It does not load the inventory for that, which may be a slow script or need a password.
+-- It loads only an edited inventory for that, because it may be a slow script or need a password.
 local native = ...
 
 local notes = native.internal("journal/notes")
@@ -42,14 +42,37 @@ function edited_inventory.record()
   notes.inventory_files():record_value(listed)
 end
 
-function edited_inventory.warn()
+--- The hosts whose variables in the inventory's file are no longer those of the run.
+---@return string[]
+local function corrected_hosts()
+  local chosen, digest = native.internal("inventory/chosen"), native.internal("inputs/digest").unkeyed
+  return text.map(chosen.hosts(), function(host)
+    local now = chosen.whole():find_host(host.name)
+    return now and digest(now.vars) ~= digest(host.vars) and host.name
+  end)
+end
+
+---@param has_other_file boolean?  the inventory's own file may have changed
+function edited_inventory.compare(has_other_file)
   local edited = text.map(notes.inventory_files():value() or {}, function(source)
     local checksum = native.path_exists(source.file) and checksum_of(source)
     return checksum and not text.starts(checksum, source.check) and native.printable(source.file)
   end)
-  if not edited[1] then return end
-  native.warn(("the variables of the inventory have changed, but the run keeps those with which it began; only a new"
-    .. " run applies the new values: %s"):format(table.concat(edited, ", ", 1, math.min(#edited, MOST_NAMED))))
+  if has_other_file and not edited[1] then
+    local ok, hosts = native.pcall(corrected_hosts)
+    if not ok and (native.is_stop(hosts) or not native.is_error(hosts)) then error(hosts, 0) end
+    edited = ok and hosts or {}
+  end
+  native.internal("journal/left").set("old_variables", edited[1] and ("the variables of the inventory have changed,"
+    .. " but the run keeps those with which it began; only a new run applies the new values: %s")
+    :format(table.concat(edited, ", ", 1, math.min(#edited, MOST_NAMED))))
+end
+
+--- For a resume that takes its connection details from a corrected inventory.
+function edited_inventory.name_unused()
+  local names = native.internal("inventory/chosen").unused_variables
+  native.internal("journal/left").set("old_variables", names[1] and "the run keeps its original values of these"
+    .. " variables, which a new run will update: " .. table.concat(names, ", "), "of the corrected inventory")
 end
 
 return edited_inventory

@@ -134,10 +134,8 @@ function old_content.report(of_sources)
   notes.old_content():record_value(text.map(steps, function(step)
     return { path = step.path, host = step.host, source = step.source }
   end), true)
-  if steps[1] then
-    native.warn("these steps keep the old content of edited inputs; a new run will update them:\n"
-      .. listing(steps, math.huge))
-  end
+  native.internal("journal/left").set("old_content", steps[1]
+    and "these steps keep the old content of edited inputs; a new run will update them:\n" .. listing(steps, math.huge))
   return paths
 end
 

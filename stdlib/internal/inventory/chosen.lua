@@ -133,6 +133,12 @@ end
 --- The values of the host parameters of the run. Selections among them have become names within --limit.
 ---@type table<string, true?>
 chosen.is_named = {}
+--- The hosts of a wider --limit (inputs/wider_limit.lua).
+---@type table<string, true?>
+chosen.is_added = {}
+--- The variables that differ in a corrected inventory, and that the run does not take (inputs/corrected_hosts.lua).
+---@type string[]
+chosen.unused_variables = {}
 
 ---@param definition table  of the procedure that the operator has started
 ---@param p table

@@ -71,13 +71,17 @@ local function is_exempt()
 end
 limit.is_exempt = is_exempt
 
+--- A hook knows the site's other machines, such as the proxy that has to follow a failover. A procedure replaces this.
+---@return boolean
+function limit.is_in_hook() return false end
+
 --- Why the server of this handle must not be changed now; nil: it may be.
 ---@param handle any
 ---@return string?
 function limit.refusal(handle)
   if type(handle) ~= "userdata" or not native.chosen_inventory() or is_exempt() then return nil end
   local servers = servers_behind(handle)
-  return servers[1] and native.internal("inventory/outside_hosts").refusal(servers)
+  return servers[1] and native.internal("inventory/outside_hosts").refusal(servers, limit.is_in_hook())
 end
 
 --- Raises inventory.refused.

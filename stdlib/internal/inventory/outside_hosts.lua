@@ -99,10 +99,11 @@ end
 ---@param name string
 ---@param server inventory.Server
 ---@param outside inventory.Outside
+---@param is_of_hook boolean
 ---@return string?
-local function refusal_of(name, server, outside)
-  local is_named = chosen.is_named[name] or chosen.is_named[server.address]
-  if not outside.has[name] or is_named and not outside.is_barred[name] then return nil end
+local function refusal_of(name, server, outside, is_of_hook)
+  local is_named = is_of_hook or chosen.is_named[name] or chosen.is_named[server.address]
+  if not outside.has[name] or chosen.is_added[name] or is_named and not outside.is_barred[name] then return nil end
   local host = (server.name or server.address) == name and name or ("%s (%s)"):format(name, server.address)
   local given = native.shell_word(native.chosen_limit())
   if outside.is_barred[name] then
@@ -125,14 +126,15 @@ end
 
 --- Why these servers must not be changed; nil: one of them may be, or none is a host of the inventory.
 ---@param servers inventory.Server[]
+---@param is_of_hook boolean  the site's hooks may change every host that no `!` term excludes
 ---@return string?
-function outside_hosts.refusal(servers)
+function outside_hosts.refusal(servers, is_of_hook)
   local outside, first = chosen.outside(), nil
   if not outside then return nil end
   for _, server in ipairs(servers) do
     server.hosts = server.hosts or outside.names[1] and hosts_of(server) or nil
     for _, name in ipairs(server.hosts or {}) do
-      local refusal = refusal_of(name, server, outside)
+      local refusal = refusal_of(name, server, outside, is_of_hook)
       if not refusal then return nil end
       first = first or refusal
     end

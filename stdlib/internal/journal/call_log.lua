@@ -21,8 +21,6 @@ local call_log = {}
 ---@field after_read string?  the first function with which the step's function had read a server before it
 ---@field read_count integer?  of the reads before it in its function
 ---@field inputs string|false|nil  see process/reads.lua
----@field temp string?  a `local.temp` file that it names
----@field later_temp string?  one that later lines of the script seem to use
 ---@field moves integer?  the record of the displaced call that it stands for. It has sent nothing
 ---@field is_rewrite boolean?  it replaces an outdated call
 ---@field was_sent boolean?  by an earlier attempt; this one may have stopped before it sent the call again

@@ -20,7 +20,6 @@ local decision = {}
 ---@field log procedure.CallLog?
 ---@field reverter string?  what has run since the attempt, and may have reverted its finished changes
 ---@field has_reads boolean?  the reads before its finished changes are stored
----@field lost_temp { path: string, is_certain: boolean }?  a deleted `local.temp` file that the rest needs, or may need
 
 ---@class procedure.OpenQuestion
 ---@field path string
@@ -77,6 +76,18 @@ local WHOLE = {
 ---@return string
 function decision.key(path, number, kind)
   return ("%s%s@%s"):format(path, kind and " (" .. kind .. ")" or "", number)
+end
+
+--- The key of a question that a record of the journal has caused. Until the run's first answer or resume, no question
+--- of that name can have been answered or outdated, so the name is enough.
+---@param path string
+---@param record integer
+---@param kind string
+---@param numbered notes.Record?  the mark `numbered_keys`
+---@return string
+function decision.key_of_record(path, record, kind, numbered)
+  if numbered and record > (numbered.record or numbered.n) then return decision.key(path, record, kind) end
+  return ("%s (%s)"):format(path, kind)
 end
 
 ---@param kind string  a key of WHOLE
@@ -160,21 +171,6 @@ local function state_of_function(step, other_rules)
   return nil, {}
 end
 
---- Only `restart` makes a deleted temporary file again, so that answer comes first.
----@param step procedure.StepFacts
----@param state string?
----@param choices string[]
----@return string? state
----@return string[] choices
-local function with_lost_temp(step, state, choices)
-  local temp, kept = assert(step.lost_temp), { "restart" }
-  if not temp.is_certain and not state then return nil, {} end
-  for _, word in ipairs(choices) do kept[#kept + 1] = (word == "skip" or not temp.is_certain) and word or nil end
-  kept[#kept + 1] = "skip-rest"
-  if temp.is_certain then return decision.cannot_continue(("its temporary file %s is gone"):format(temp.path)), kept end
-  return ("may still need its temporary file %s, which is gone. It %s"):format(temp.path, state), kept
-end
-
 --- The question about a step that has sent an unrepeatable change, or that a clean-up has reopened.
 ---@param step procedure.StepFacts
 ---@return procedure.OpenQuestion?  nil: its function continues after its finished changes
@@ -191,14 +187,10 @@ function decision.about(step)
     question.state = other_rules and ("cannot continue, because %s. It sent"):format(other_rules) or question.state
   else
     local state, choices = state_of_function(step, other_rules)
-    if step.lost_temp and not step.acted and not other_rules then
-      state, choices = with_lost_temp(step, state, choices)
-    else
-      table.move({ "restart", "skip-rest" }, 1, 2, #choices + 1, choices)
-    end
+    table.move({ "restart", "skip-rest" }, 1, 2, #choices + 1, choices)
     if not state then return nil end
     question = { path = step.path, key = decision.key(step.path, step.sent), option = "in_doubt", state = state,
-      choices = choices, meanings = MEANINGS, has_one_change = #step.log.calls == 1 and not step.lost_temp }
+      choices = choices, meanings = MEANINGS, has_one_change = #step.log.calls == 1 }
   end
   question.has_failed = question.option == "in_doubt" and question.choices[1] == "retry" and not step.acted
     and (step.last_result == "failed" or step.last_result == "rejected")
@@ -212,9 +204,10 @@ end
 --- The question before a rollback or `opshost cleanup` leaves a failed block that has no `verify`.
 ---@param path string  of the block
 ---@param attempted integer  the record of the last attempt in its body
+---@param numbered notes.Record?  see key_of_record
 ---@return procedure.OpenQuestion
-function decision.about_block(path, attempted)
-  return { path = path, key = decision.key(path, attempted, "unverified"), option = "in_doubt",
+function decision.about_block(path, attempted, numbered)
+  return { path = path, key = decision.key_of_record(path, attempted, "unverified", numbered), option = "in_doubt",
     choices = { "continue" }, meanings = { continue = "you have checked it: run `leave`" } }
 end
 
@@ -223,6 +216,7 @@ end
 ---@field path string
 ---@field attempted integer  the record of the last attempt in its body
 ---@field attempted_with_undos integer
+---@field numbered notes.Record?  see key_of_record
 ---@field is_verified_in_rollback boolean?  it has a `verify` after its `leave`, which is enough once the undos have run
 
 --- A stopped run.
@@ -243,7 +237,7 @@ function decision.open_questions(run, action)
   for _, block in ipairs(action ~= "resume" and run.unverified or {}) do
     local is_asked = action == "cleanup" or not block.is_verified_in_rollback
     local attempted = action == "cleanup" and block.attempted_with_undos or block.attempted
-    questions[#questions + 1] = is_asked and decision.about_block(block.path, attempted) or nil
+    questions[#questions + 1] = is_asked and decision.about_block(block.path, attempted, block.numbered) or nil
   end
   return questions
 end

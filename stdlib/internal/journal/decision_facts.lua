@@ -16,7 +16,6 @@ local decision_facts = {}
 ---@field note fun(note: notes.Entry): notes.Record?  its last record
 ---@field has_inputs fun(path: string, call: procedure.Call): boolean  the reads before that call are stored
 ---@field rechecks (fun(block: string): boolean?)?  the block's option in the script; nil: the journal has to tell
----@field is_edited (fun(): boolean?)?  the script has been edited; nil: it is not loaded
 
 --- The last `leave` of a block that has sent a change, unless its round was unused.
 ---@param journal procedure.JournalView
@@ -76,21 +75,6 @@ function decision_facts.has_reads(journal, path, log, last)
   return true
 end
 
---- The `local.temp` file that the unfinished call or the rest of the function uses, unless it outlives the process.
----@param journal procedure.JournalView
----@param step table
----@param log procedure.CallLog
----@return { path: string, is_certain: boolean }?
-local function lost_temp(journal, step, log)
-  local call, is_live = log.calls[log.expected], journal.is_edited ~= nil
-  local path = call and not call_log.has_succeeded(call) and (call.temp or call.later_temp)
-  -- An edited script may do without the file.
-  if not path or is_live and journal.is_edited() then return nil end
-  -- The process that reports a failure has yet to delete its files. A killed one has left them.
-  local is_lost = not native.real_path(path) or not is_live and step.state == "failed"
-  return is_lost and { path = path, is_certain = call.temp ~= nil } or nil
-end
-
 ---@param journal procedure.JournalView
 ---@param path string  of a step or an undo that has begun
 ---@param of_script { is_whole_now: boolean, has_goal: any, has_lost_reply: boolean? }?  nil: the script is not loaded
@@ -107,7 +91,6 @@ function decision_facts.of_step(journal, path, of_script)
   facts.reverter = decision_facts.reverter(journal, path)
   facts.log = call_log.of(journal.calls(path), changes)
   facts.has_reads = decision_facts.has_reads(journal, path, facts.log, facts.log.finished)
-  facts.lost_temp = facts.has_reads and lost_temp(journal, step, facts.log) or nil
   facts.last_result = call_log.last_result(changes, step.error)
   facts.ends_with_command = step.state == "begun" and ((changes[#changes] or {}).note or {}).kind == "run"
   return facts
@@ -125,7 +108,7 @@ function decision_facts.of_unverified_block(journal, block, steps)
   if not mark.asks or not has_failed or leave and not leave.finished then return nil end
   return { path = block, attempted = decision_facts.last_attempt_in(block, steps, false),
     attempted_with_undos = decision_facts.last_attempt_in(block, steps, true),
-    is_verified_in_rollback = mark.is_verified_in_rollback }
+    is_verified_in_rollback = mark.is_verified_in_rollback, numbered = journal.note(notes.numbered_keys()) }
 end
 
 --- The record of the last attempt in the body of a block. It is part of the key of the block's question, so the end of

@@ -17,6 +17,7 @@ local text = native.internal("front/text")
 ---@field called string
 ---@field arguments any[]
 ---@field has_undo boolean
+---@field error table?
 ---@field is_of_handler boolean?
 ---@field effect procedure.Effect
 ---@field is_command boolean  its effect is unknown
@@ -128,7 +129,8 @@ end
 local function subjects_of_call(call, is_of_ready_step)
   local place, method = places.of(call.subject or "", call), call.called:match("[^.:]*$")
   if place.kind == "mysql" or place.kind == "ensemble" then return { { place = place, name = place.kind } } end
-  if call.called == "Cluster:apply" then return objects_of(place, call.arguments[1]) end
+  local has_manifest = call.called == "Cluster:apply" or call.called == "Cluster:create"
+  if has_manifest then return objects_of(place, call.arguments[1]) end
   -- A container step also connects networks and pulls images, which it shares with other containers.
   if is_of_ready_step and (place.kind ~= "cluster" or method == "run") then return {} end
   if place.part and method ~= "run" then return { { place = place, name = place.part } } end
@@ -137,6 +139,21 @@ local function subjects_of_call(call, is_of_ready_step)
   local found = subjects_on(call.effect.target or "", call.effect.subjects, file_effects.writes_content(call.called))
   for _, subject in ipairs(found) do subject.only_exists = file_effects.of(call.called).action == "mkdir" end
   return found
+end
+
+--- Sets `effect` and `is_command` of a change, and returns the subjects that it names itself.
+---@param call history.Call
+---@param ready { left: ensure.Record? }?  its step, if that is a ready one
+---@param cwd string?
+---@return history.Subject[]
+function footprint.of_call(call, ready, cwd)
+  call.effect = effects.of_change(call, ready and ready.left, cwd)
+  local named = subjects_of_call(call, ready ~= nil)
+  for _, subject in ipairs(named) do subject.step, subject.call = call.step or "", call end
+  -- Only systemctl is trusted to leave everything else alone.
+  call.is_command = not ready
+    and (not named[1] or call.called:find("run$") ~= nil and not named[1].name:find("^service "))
+  return named
 end
 
 ---@param folder { id: string, path: string }
@@ -158,17 +175,11 @@ local function from_journal(folder, summary, since, is_whole)
   end
   for _, call in ipairs(run.calls) do
     local step = ready[step_kind.forward(call.step or "")]
-    call.effect = effects.of_change(call, step and step.left, run.cwd)
     -- The journals of 0.1 do not show which steps have an undo.
     call.has_undo = call.has_undo or text.starts(run.start.version, "0.1.")
     call.is_of_handler = is_handler[step_kind.first_round(call.step or "")]
-    local named = subjects_of_call(call, step ~= nil)
-    for _, subject in ipairs(named) do subject.step, subject.call = call.step or "", call end
     for _, subject in ipairs(step and step.subjects or {}) do subject.call = call end
-    text.append(run.subjects, named)
-    -- Only systemctl is trusted to leave everything else alone.
-    call.is_command = not step
-      and (not named[1] or call.called:find("run$") ~= nil and not named[1].name:find("^service "))
+    text.append(run.subjects, footprint.of_call(call, step, run.cwd))
   end
   return run
 end
@@ -192,6 +203,20 @@ function footprint.read(folder, since)
     whole = whole or from_journal(folder, summary, since, true)
     return whole[name]
   end })
+end
+
+--- Reduces the footprint of a partial run to its pending work, if that belongs to known hosts.
+---@param run history.Footprint
+function footprint.keep_pending(run)
+  local pending, is_within = run.summary.pending, native.internal("journal/subjects").is_within
+  local hosts = text.map(pending, function(work) return work.host end)
+  if #hosts < #pending then return end
+  local function if_pending(one)
+    local step = step_kind.forward(one.step or "")
+    return text.any(pending, function(work) return is_within(step, step_kind.forward(work.path)) end) and one
+  end
+  run.targets, run.calls, run.subjects = hosts, text.map(run.calls, if_pending), text.map(run.subjects, if_pending)
+  run.changes = run.calls
 end
 
 --- `read` for a journal that may be damaged.
@@ -218,18 +243,25 @@ function footprint.runs_after(folder, start)
   end)
 end
 
---- "same": the same script, also in another checkout of its repository. "namesake": it has another summary there.
+--- The library name of a run's procedure, or else its path within its project or its repository.
+---@param start table  the first record of a run
+---@param root "project"|"checkout"
+---@return string
+local function name_within(start, root)
+  local place = (start.setup or {})[root]
+  if type(place) ~= "string" then return start.procedure end
+  place = root == "project" and place:match("^(.*)/") or place
+  return text.starts(start.procedure, place .. "/") and start.procedure:sub(#place + 1) or start.procedure
+end
+
+--- "same": the same procedure, also in another copy of its project. "namesake": it has another summary there.
 ---@param start table  the first record of a run
 ---@param other table
 ---@return "same"|"namesake"|"other"
 function footprint.relation(start, other)
-  local function in_checkout(one)
-    local checkout = (one.setup or {}).checkout
-    return type(checkout) == "string" and text.starts(one.procedure, checkout .. "/")
-      and one.procedure:sub(#checkout + 1) or one.procedure
-  end
   if start.procedure == other.procedure then return "same" end
-  if in_checkout(start) ~= in_checkout(other) then return "other" end
+  local root = (start.setup or {}).project and (other.setup or {}).project and "project" or "checkout"
+  if name_within(start, root) ~= name_within(other, root) then return "other" end
   return start.summary == other.summary and "same" or "namesake"
 end
 

@@ -35,6 +35,10 @@ local notes = {}
 
 -- Facts and checks of the script --------------------------------------------------------------------------------------
 
+--- The run had no change of its own, so the earlier steps, facts and checks no longer count (History::forget_past).
+notes.without_past = mark "the resume begins without a past"
+--- A person was given a task before the run's first change, and may have done it. So the run keeps its past.
+notes.first_task = mark "a task was ordered"
 --- The value of a ctx:fact. A second record was read again before any later change.
 notes.script_fact = fact "<path>"
 --- The value of a stale fact in a forward run, after the answer `follow`. Undos get that of `script_fact`.
@@ -89,6 +93,13 @@ notes.tolerated_failure = fact "<item>/failed within max_fail"
 notes.final_failure = fact "<try>/host that stays failed <number>"
 --- The script has caught the failure of this step. `group`: the one whose end has settled it.
 notes.handled = mark "handled: <step>"
+
+-- What is left (left.lua) ---------------------------------------------------------------------------------------------
+
+--- A history.Left that no other record shows; without `what`, it no longer holds.
+notes.finding = fact("left: <kind><shard>", function(kind, shard) return kind, in_shard(shard) end)
+--- The whole list, at the end of the run.
+notes.left = fact "what is left"
 
 -- Ready steps and Kubernetes ------------------------------------------------------------------------------------------
 
@@ -154,6 +165,8 @@ notes.removed_service = fact "removed service <name> on <target>"
 
 --- The `answer` to a question of the engine. A record without it withdraws the answer.
 notes.answer = mark("answer <key>", checksum)
+--- The run's first answer or resume. The questions that later records cause have their numbers in their keys.
+notes.numbered_keys = mark "keys have numbers"
 --- A process has stopped at this `question`, a procedure.OpenQuestion; `in_doubt`: its option of that name.
 notes.unanswered = mark("no answer <key>", checksum)
 --- A process has stopped with a question about the step.
@@ -180,6 +193,8 @@ notes.unvisited = mark "unvisited: <step>"
 notes.dropped_step = fact "confirmed without the step <step>"
 --- `value`: the files of the inventory, with their checksums.
 notes.inventory_files = mark "files of the inventory"
+--- The hosts outside of the run's --limit that a resume has allowed it to change.
+notes.wider_limit = fact "hosts of a wider limit"
 --- The run has written this local file itself.
 notes.generated_file = mark "generated file <file>"
 --- A list of { path, host, source }: the steps that have used an input before it was edited.

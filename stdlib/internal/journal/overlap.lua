@@ -118,25 +118,29 @@ function Overlap:on_servers(changes)
   return { self.later.changes[1] }
 end
 
---- What a rollback cannot compare by subject: a later command or manual step on a server of the run, and any later
---- change where the `undo` of a command will run. A handler only follows the undos of its body.
+--- What a command at these places may overwrite: any later change or manual step there.
+---@param own_places history.Place[]
+---@param host string?  that the command is for; nil: any that the run has locked
+---@return table[]
+function Overlap:at_places(own_places, host)
+  local later, matches = self.later, self:matcher(own_places)
+  if not own_places[1] then return {} end
+  local found = text.map(later.changes, function(change) return matches(place_of(change)) and change end)
+  -- A change on a locked host can take another route, such as a local program.
+  local shares_lock = text.any(text.map(later.targets, places.of_host),
+    self:matcher(text.append(text.map(host and { host } or self.own.targets, places.of_host), own_places)))
+  if shares_lock then text.append(found, later.changes, 1) end
+  if later.by_hand and (shares_lock or not later.targets[1]) then table.insert(found, { call = "a manual step" }) end
+  return text.unique(found)
+end
+
+--- What a rollback cannot compare by subject: the later changes where the `undo` of a command will run. Ready steps
+--- have their obstacles, and a handler only follows the undos of its body.
 ---@return table[]
 function Overlap:with_commands()
-  local own, later = self.own, self.later
-  if places_of(own)[1] and self:is_large_and_elsewhere(places_of(own)) then later = assert(later.sample) end
-  local commands = later.has_all_calls and text.map(later.calls, function(call) return call.is_command and call end)
-  local found = self:on_servers(commands or later.changes)
-  local matches = self:matcher(text.map(own.calls, function(call)
+  return self:at_places(text.map(self.own.calls, function(call)
     return call.is_command and call.has_undo and not call.is_of_handler and place_of(call)
   end))
-  text.append(found, text.map(later.changes, function(change) return matches(place_of(change)) and change end))
-  -- A command for a locked host can reach it by another route, such as a local program.
-  local shares_lock = text.map(text.map(later.targets, places.of_host), self:matcher(places_of(own)))[1]
-  if shares_lock then text.append(found, commands or {}, 1) end
-  if later.by_hand and (shares_lock or not later.targets[1] or not places_of(own)[1]) then
-    table.insert(found, { call = "a manual step" })
-  end
-  return text.unique(found)
 end
 
 ---@param run history.Footprint

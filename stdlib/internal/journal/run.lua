@@ -239,6 +239,14 @@ function Run:handlers_left_due()
   return text.unique(paths)
 end
 
+--- The entries of journal/left.lua that no other method shows.
+---@return string[]
+function Run:findings()
+  return text.map(native.internal("journal/left").findings(self), function(one)
+    return one.kind ~= "due_handlers" and one.what
+  end)
+end
+
 --- "NAME: FILE" for each value of ctx:secret (ctx/generated_secret.lua).
 ---@return string[]
 function Run:secret_files()

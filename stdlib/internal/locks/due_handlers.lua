@@ -4,6 +4,7 @@ local native = ...
 
 local handler_rounds = native.internal("journal/handler_rounds")
 local held = native.internal("process/held_locks")
+local left = native.internal("journal/left")
 local notes = native.internal("journal/notes")
 local run = native.internal("process/run")
 local points = native.internal("process/points")
@@ -34,14 +35,14 @@ end
 
 local function report()
   local folder, due = native.run_folder(), find()
-  if not due[1] then return end
+  if not due[1] then return left.set("due_handlers", nil) end
   notes.handlers_left_due(run.shard and folder.id):record_value(due, true)
   local failure = native.put_file(folder.path .. MARKER, "", tonumber("644", 8), true)
   local is_inherited = notes.inherited_handler(due[1]):read()
-  native.warn(("these handlers are still due, because %s. Do their work by hand: %s%s"):format(is_inherited
+  left.set("due_handlers", ("these handlers are still due, because %s. Do their work by hand: %s%s"):format(is_inherited
     and "a replaced run has left them, and this run has not reached them, or may not repeat them"
     or "the script has continued after a failure in them or in their bodies", table.concat(due, ", "),
-    failure and ". The next run cannot repeat this warning: " .. failure or ""))
+    failure and ". The next run cannot name them again: " .. failure or ""))
 end
 
 ---@param folder { path: string }

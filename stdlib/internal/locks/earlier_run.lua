@@ -106,8 +106,9 @@ local function find_unhandled()
 end
 
 --- Names the handlers that an abandoned run or a caught failure has left due. The operator may have done their work by
---- hand, so this is a warning, and only the first run that finishes afterwards gives it.
-local function warn_of_due()
+--- hand, so only the first run that finishes afterwards names them.
+local function name_due_handlers()
+  local lines = {}
   for summary in other_runs { with = { "abandoned", "handlers_due", "no_result" } } do
     local other = (summary.has_due or summary.is_abandoned and not native.is_given_up(summary.folder)) and read(summary)
     local open = other and not_handled(changes_of(other), other) or {}
@@ -121,15 +122,16 @@ local function warn_of_due()
       end)
     end
     for _, handler in ipairs(text.unique(text.map(open, function(change) return change.handler end))) do
-      native.warn(('the handler "%s" is still due: the %s run %s made its changes, so this run finds nothing to change'
-        .. " and skips it. Do its work by hand"):format(handler, summary.has_due and "earlier" or "abandoned",
-        summary.folder.id))
+      lines[#lines + 1] = ('the handler "%s" is still due: the %s run %s made its changes, so this run finds nothing to'
+        .. " change and skips it. Do its work by hand"):format(handler, summary.has_due and "earlier" or "abandoned",
+        summary.folder.id)
     end
   end
+  native.internal("journal/left").set("earlier_handlers", lines[1] and table.concat(lines, "\n"))
 end
 
 local function check()
-  if steps.skipped_handlers[1] then warn_of_due() end
+  if steps.skipped_handlers[1] then name_due_handlers() end
   local message = held.is_unlocked() and (run.mode == "plan" or not run.resuming) and find_unhandled()
   if message and run.mode == "plan" then
     native.warn(message)

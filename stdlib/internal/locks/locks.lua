@@ -7,19 +7,36 @@ local run = native.internal("process/run")
 local points = native.internal("process/points")
 local skips = native.internal("operator/questions/skips")
 local step_kind = native.internal("step_kind")
+local text = native.internal("front/text")
+
+---@alias procedure.Sharers { beside: string[]?, passed: string[]? }  see host/runtime/journal/store/target_lock.hpp
 
 local locks = {}
 
+--- The stopped runs that this one replaces. They stay resumable until it has changed something, or is done.
+---@type string[]
+locks.replaced = {}
+
+local function end_replaced_runs()
+  if not locks.replaced[1] then return end
+  native.internal("locks/other_runs/answer").in_turn(function()
+    while locks.replaced[1] do
+      native.internal("locks/stopped_run").abandon(locks.replaced[1])
+      table.remove(locks.replaced, 1)
+    end
+  end)
+end
+
 ---@param names string[]
----@param take fun(beside: string[])  takes the locks, although these runs have them too
----@param others procedure.Holder[]?  without `names`: the runs that lock the procedure itself
+---@param take fun(sharers: procedure.Sharers)  takes the locks, although these runs have them too
+---@param others procedure.Holder[]?  without `names`: the runs that lock the procedure itself, or a subject
 ---@return nil
 function locks.take(names, take, others)
   local function holders() return others or native.is_plan() and {} or native.lock_holders(names) end
   if not holders()[1] or run.shard or run.options.hand_over then return take {} end
   -- Another fiber may have replaced them while this one waited.
   native.internal("locks/other_runs/answer").in_turn(function()
-    native.internal("locks/stopped_run")(holders(), take)
+    text.append(locks.replaced, native.internal("locks/stopped_run").meet(holders(), take))
   end)
 end
 
@@ -62,12 +79,17 @@ end
 points.plug("locks/locks", {
   hosts_reached = function(names)
     held.locks_hosts = held.locks_hosts or names[1] ~= nil
-    locks.take(names, function(beside) native.lock_targets(names, beside) end)
+    locks.take(names, function(sharers) native.lock_targets(names, sharers) end)
   end,
   before_enter = function(block)
     if held.has_inherited and run.mode == "run" then native.internal("locks/inherited_hosts")(block) end
   end,
+  before_change = function()
+    local step = locks.replaced[1] and native.step_path()
+    if step and not step_kind.is_cleanup(step) and not step_kind.is_of_begin_hook(step) then end_replaced_runs() end
+  end,
   run_done = function()
+    end_replaced_runs()
     if not skips.has_pending then report_unreached() end
   end,
 })

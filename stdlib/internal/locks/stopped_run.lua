@@ -1,4 +1,4 @@
--- What a run does about the stopped runs that lock its hosts.
+-- What a run does about the other runs that lock its hosts or one of its subjects.
 --
 -- A replacement can be killed at any point. Both runs have the lock until the old one is abandoned, which comes last.
 -- The mark "replaces RUN" keeps the old run from continuing, and makes a resume of the new one finish the replacement.
@@ -6,6 +6,7 @@ local native = ...
 
 local command = native.internal("operator/command")
 local footprint = native.internal("journal/footprint")
+local frames = native.internal("process/frame")
 local held = native.internal("process/held_locks")
 local inherited = native.internal("locks/inherited")
 local lock_answer = native.internal("locks/other_runs/answer")
@@ -16,12 +17,18 @@ local text = native.internal("front/text")
 
 ---@class procedure.Holder
 ---@field run string  its id
----@field target string?  nil: it locks the procedure (same_run.lua)
+---@field target string?  the host; nil: it locks the procedure (same_run.lua), or a subject
+---@field subject string?  that it has changed (subject_gate.lua)
 ---@field is_shared boolean
 ---@field old history.Run
 ---@field has_others boolean?  further runs lock this one
 ---@field has_allowed boolean  it has named this procedure in ctx:allow_beside
----@field answer "beside"|"replace"|nil
+---@field answer "beside"|"replace"|"pass"|nil  pass: this run is urgent
+
+local stopped_run = {}
+
+--- The runtime's own functions belong to no module, and a step may meet the lock of a subject.
+local OWN_USES = { uses = { [""] = "observe" } }
 
 ---@param answer string
 ---@param old history.Run
@@ -81,17 +88,27 @@ local function no_replacement(old)
   end
 end
 
+--- Who still needs the run; nil: nobody.
+---@param old history.Run
+---@return string?
+local function claim_on(old)
+  if old.state == "paused" then return "somebody has paused it" end
+  if old.state == "waiting for an answer" then return "it waits for an answer" end
+  return old.is_bound_to_rollback and "it is rolling back" or nil
+end
+
 ---@param old history.Run
 ---@return others.Run
 local function facts_of(old)
-  local change, handler = old:unrepeatable_change(), inherited.due_handlers(old)[1]
+  local change = text.first(old.changes, function(one)
+    return one.sent and not one.repeatable and (not one.error or one.error.maybe_applied) and one
+  end)
   local task = text.find(old:records_of("answer"), "manual", "kind")
-  return { id = old.id, procedure = is_same_procedure(old) and "same" or "other",
-    state = old.state == "paused" and "paused" or "unfinished", is_replaceable = old.start.replaceable,
-    activity = activity(old), no_replacement = no_replacement(old),
+  return { id = old.id, procedure = is_same_procedure(old) and "same" or "other", state = "unfinished",
+    is_replaceable = old.start.replaceable, activity = activity(old), no_replacement = no_replacement(old),
+    claim = claim_on(old), is_paused = old.state == "paused",
     caution = change and ('"%s" has sent an unrepeatable change'):format(change.step)
-      or task and ('"%s" was done by hand'):format(task.path)
-      or handler and ('the handler "%s" is due'):format(handler) }
+      or task and ('"%s" was done by hand'):format(task.path) }
 end
 
 ---@param holder procedure.Holder
@@ -102,7 +119,8 @@ local function describe(holder)
   local blocks = text.map(old.owed, function(cleanup) return left_block(cleanup.path) end)
   local owed = text.map(old.owed, function(cleanup) return not left_block(cleanup.path) and cleanup.path end)
   local has_ended = old.state == "done" or old.state == "rolled_back"
-  local place = holder.target and "on " .. holder.target or "with the same parameters"
+  local place = holder.target and "on " .. holder.target
+    or holder.subject and ("has changed %s, and"):format(holder.subject) or "with the same parameters"
   return ("the run %s of %s %s %s"):format(old.id, old.start.procedure, place, text.join(" and ",
     not has_ended and ("is not finished (%s)"):format(old.state_text),
     blocks[1] and ("has left %s in effect"):format(text.quoted(blocks)),
@@ -125,7 +143,7 @@ local function refuse(holder, open, reason, answers)
       is_likely = answer == likely }
   end)
   local summary = table.concat(text.map(open, describe), "; ")
-  reason = reason or not holder.target and ('A new run would repeat the change of "%s".')
+  reason = reason or not (holder.target or holder.subject) and ('A new run would repeat the change of "%s".')
     :format(holder.old:unrepeatable_change().step) or nil
   local show = command.plain("show", holder.run)
   local lines = { ("%s. End that run first; `%s` lists its commands"):format(summary, show), reason }
@@ -142,10 +160,11 @@ local function refuse(holder, open, reason, answers)
 end
 
 ---@param holder procedure.Holder
----@return "beside"|"replace"|nil answer
+---@return "beside"|"replace"|"pass"|nil answer
 ---@return string? reason  why there is none
 local function decide(holder)
   if holder.has_allowed then return "beside", nil end
+  if holder.answer then return holder.answer, nil end
   if holder.is_shared and notes.replaces(holder.run):read() then return "replace", nil end
   local old = holder.old
   local has_answered = run.id and (notes.beside(holder.run):read() or notes.beside(run.id):last_in(old))
@@ -159,6 +178,7 @@ end
 ---@return string? work
 ---@return string[] answers
 local function open_work(holder)
+  if holder.answer == "pass" then return nil, {} end
   local running = text.find(holder.old.changes, true, "may_be_running")
   if running then return ('The command of "%s" may still be running.'):format(running.step), {} end
   local owed = text.map(holder.old.owed, function(cleanup) return not cleanup.block and cleanup end)[1]
@@ -174,23 +194,13 @@ local function refuse_open_work(holder)
   if work then refuse(holder, { holder }, work, answers) end
 end
 
----@param holder procedure.Holder
----@param ids string[]  of all holders
-local function replace(holder, ids)
-  -- Another process may have continued it until this one had the lock.
-  refuse_open_work(holder)
-  local old = holder.old
+--- Ends a run that this one replaces.
+---@param id string
+function stopped_run.abandon(id)
+  local old = read(id)
   if not old.unfinished then return end
-  local blocks = inherited.blocks(old)
-  for _, block in ipairs(blocks) do native.lock_targets(inherited.hosts(old, block), ids) end
-  notes.replaces(old.id):record()
-  held.has_replaced = true
-  local is_same, handlers = is_same_procedure(old), inherited.due_handlers(old)
-  inherited.copy(old, is_same)
-  -- Neither a saved plan nor a shard would know of them.
-  local runs_handlers = is_same and not run.fleet and not run.options.as_planned
-  if is_same then inherited.copy_handlers(old, runs_handlers) end
-  held.visit_inherited()
+  local blocks, handlers = inherited.blocks(old), inherited.due_handlers(old)
+  local runs_handlers = is_same_procedure(old) and not run.fleet and not run.options.as_planned
   native.replace_run({ id = old.id, path = old.path }, run.id)
   native.warn(text.join(". ", ("this run replaces the run %s, which is abandoned"):format(old.id),
     blocks[1] and "Inherited, and still in effect: " .. text.quoted(blocks),
@@ -198,22 +208,53 @@ local function replace(holder, ids)
       .. text.quoted(handlers)))
 end
 
+---@param holder procedure.Holder
+---@param sharers procedure.Sharers
+---@return string?  the id of the run, if it has yet to be abandoned
+local function replace(holder, sharers)
+  -- Another process may have continued it until this one had the lock.
+  refuse_open_work(holder)
+  local old = holder.old
+  if not old.unfinished then return nil end
+  local blocks, is_same = inherited.blocks(old), is_same_procedure(old)
+  for _, block in ipairs(blocks) do native.lock_targets(inherited.hosts(old, block), sharers) end
+  notes.replaces(old.id):record()
+  held.has_replaced = true
+  inherited.copy(old, is_same)
+  -- Neither a saved plan nor a shard would know of them.
+  if is_same then inherited.copy_handlers(old, not run.fleet and not run.options.as_planned) end
+  held.visit_inherited()
+  -- Only one run can answer for a block, and the changes of a fleet are those of its shards.
+  if not blocks[1] and not run.fleet then return old.id end
+  stopped_run.abandon(old.id)
+  return nil
+end
+
+---@param holder procedure.Holder
+---@return boolean
+local function is_passed(holder)
+  local urgent = run.definition.urgent
+  local is_replaced = lock_answer.given(holder.run) == "replace"
+    or holder.is_shared and notes.replaces(holder.run):read()
+  return urgent ~= nil and not is_replaced
+    and native.internal("journal/other_runs/urgent")(urgent, text.keys(run.targets), native.find_run(holder.run))
+end
+
 ---@param found procedure.Holder[]  of native.lock_holders
----@param take fun(beside: string[])
----@return nil
-return function(found, take)
+---@param take fun(sharers: procedure.Sharers)
+---@return string[]  the replaced runs that have yet to be abandoned
+function stopped_run.meet(found, take)
   local ids = text.unique(text.map(found, function(holder) return holder.run end))
   local holders = text.map(ids, function(id) return text.find(found, id, "run") end)
   for _, holder in ipairs(holders) do
     holder.old, holder.has_others = read(holder.run), holders[2] and true
     local allowed = notes.allows:keys_in(holder.old)
     holder.has_allowed = text.any(allowed, is_this_procedure)
-    if holder.old.is_running and not holder.has_allowed then
-      -- Its process holds the lock files, unless it has allowed some other procedure.
-      if holder.target and not allowed[1] then return take {} end
+    holder.answer = not holder.has_allowed and is_passed(holder) and "pass" or nil
+    if holder.old.is_running and not holder.has_allowed and not holder.answer then
       error(native.new_error("procedure.target_busy", ("%s is in use by the run %s; wait until it has ended (`opshost"
-        .. " show %s` shows it)"):format(holder.target or run.definition.name, holder.run, holder.run),
-        { target = holder.target }), 0)
+        .. " show %s` shows it)"):format(holder.target or holder.subject or run.definition.name, holder.run,
+        holder.run), { target = holder.target }), 0)
     end
   end
   for _, holder in ipairs(holders) do
@@ -227,18 +268,21 @@ return function(found, take)
   for _, holder in ipairs(holders) do
     if open_work(holder) then
       -- The usual reason for a replacement is a corrected script.
-      native.run_opshost("cleanup",
+      frames.scoped(OWN_USES, native.run_opshost, "cleanup",
         { holder.run, "--no-live", "--hand-over", holder.answer, holder.answer == "replace" and "--edited" or nil })
       refuse_open_work(holder)
     end
   end
-  take(ids)
-  for _, holder in ipairs(holders) do
-    if holder.answer == "replace" then
-      replace(holder, ids)
-    elseif not notes.beside(holder.run):read() then
-      notes.beside(holder.run):set()
-      native.warn(describe(holder) .. "; this run works beside it")
-    end
-  end
+  local passed = text.map(holders, function(holder) return holder.answer == "pass" and holder.run end)
+  local sharers = { beside = ids, passed = passed }
+  take(sharers)
+  return text.map(holders, function(holder)
+    if holder.answer == "replace" then return replace(holder, sharers) end
+    if notes.beside(holder.run):read() then return nil end
+    notes.beside(holder.run):set()
+    native.warn(describe(holder) .. (holder.answer == "pass" and "; this run is urgent, and passes it"
+      or "; this run works beside it"))
+  end)
 end
+
+return stopped_run

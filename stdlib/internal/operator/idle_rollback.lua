@@ -35,7 +35,9 @@ end
 return function(folder)
   local own = assert(footprint.read(folder, ""))
   if text.find(own.calls, true, "has_undo") or own.by_hand then return false end
-  local steps, advice, unfinished = native.internal("journal/run").read(folder).step, nil, nil
+  local history = native.internal("journal/run").read(folder)
+  if native.internal("journal/notes").replaces:keys_in(history)[1] then return false end
+  local steps, advice, unfinished = history.step, nil, nil
   for _, candidate in ipairs(index.changing_runs_since("", MOST_SEARCHED)) do
     local other = candidate.id ~= folder.id and footprint.try_read(candidate, "")
     if other and other.summary.unfinished and not other.is_script then unfinished = unfinished or other.id end

@@ -104,18 +104,30 @@ local function without_rollback(commands)
   end)
 end
 
+--- Adds the answers to the questions that a refused rollback has listed (rollback/first_questions.lua).
+---@param one history.Command
+---@param failure table
+---@return history.Command
+function next_commands.accepting(one, failure)
+  return command.plus(one, text.map(detail_of(failure).answers or {}, function(given)
+    return command.answer(given.key, given.answer)
+  end))
+end
+
 --- The commands for programs, too. After a rollback that has listed its obstacles, the answers come first.
 ---@param run history.Run
 ---@param failure table?  default: that of the last process
 ---@return history.Command[]
 function next_commands.of(run, failure)
-  local detail = detail_of(failure or last_failure(run))
+  failure = failure or last_failure(run)
+  local detail = detail_of(failure)
   if run.rolled_back or run.abandoned then return run.commands end
   if not detail.obstacles then
     return next_commands.withholds_rollback(run) and without_rollback(run.commands) or with_last_answer(run)
   end
   local rollback, commands = command.rollback(run.id), {}
   rollback = detail.later_runs and command.with(rollback, IGNORE, true) or with_options_again(run, rollback)
+  rollback = next_commands.accepting(rollback, failure)
   for _, answer in ipairs(OBSTACLE_ANSWERS) do
     local one = meant(command.with(rollback, "--obstacles", answer.word), commands[1] and "or" or "to", answer.purpose)
     one.action = answer.word
@@ -271,7 +283,7 @@ function next_commands.for_people(run, failure)
       return is_checked and command.remarked(command.with(one, IGNORE, true), " anyway") or one
     end)
   end
-  -- The resume has stopped before a subject of a later run (ensure/resume/later_work.lua).
+  -- The resume has stopped before a subject of a later run (locks/subject_gate.lua).
   if detail.blocks_resume and first.action == "resume" and not command.has(first, IGNORE) then
     command.end_with(first, IGNORE)
   end

@@ -88,7 +88,7 @@ function open_questions.rollback_caution(run)
   end
   local steps = text.map(run.steps, function(step)
     local is_of_engine = step.is_of_block or step.is_coordinator or step_kind.is_cleanup(step.path)
-    return step.changed and { path = step.path, order = step.changes[1],
+    return step.changed and { path = step.path, order = step.changes[1] or 0,
       is_undone = step.has_undo or is_open[step.path],
       stays = step.finished and not (step.has_undo or step.is_harmless or is_of_engine) }
   end)

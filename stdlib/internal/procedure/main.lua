@@ -6,6 +6,7 @@ local doubt = native.internal("operator/questions/doubt")
 local held = native.internal("process/held_locks")
 local hook_errors = native.internal("engine/hook_errors")
 local hooked = native.internal("engine/hooked")
+local left = native.internal("journal/left")
 local notes = native.internal("journal/notes")
 local run = native.internal("process/run")
 local frames = native.internal("process/frame")
@@ -19,13 +20,20 @@ local registry = native.internal("library/registry")
 local replay = native.internal("process/replay")
 local skips = native.internal("operator/questions/skips")
 local site_file = native.internal("site/file")
+local step_kind = native.internal("step_kind")
+local text = native.internal("front/text")
 
 local raw_pcall, raw_error = native.pcall, error
 
 local main = {}
 
-function site_file.call_with_uses(fn, ...)
-  return frames.scoped({ uses = site_file.uses_with(frames.current().uses) }, fn, ...)
+local function is_in_hook()
+  return native.frame() ~= 0
+    and text.any(text.chain(frames.current(), "parent"), function(frame) return frame.hook or frame.is_in_hook end)
+end
+
+function site_file.call_as_hook(fn, ...)
+  return frames.marked("is_in_hook", frames.scoped, { uses = site_file.uses_with(frames.current().uses) }, fn, ...)
 end
 
 -- nil: the site wants none
@@ -46,7 +54,14 @@ local function in_root(uses, fn, ...)
   return frames.root(uses, fn, ...)
 end
 
+-- Others may have worked meanwhile, and the run has locked nothing. A block in effect has kept its state.
+local function forget_past()
+  if native.has_own_change() or run.fleet or run.shard or notes.first_task():read() then return end
+  if not text.any(native.owed_cleanups(), step_kind.left_block) then notes.without_past():set() end
+end
+
 local function run_script(definition, p)
+  if run.resuming and run.mode == "run" then forget_past() end
   if run.resuming then native.internal("resume/dropped_steps").begin() end
   return in_root(definition.uses, body, definition, p)
 end
@@ -131,27 +146,31 @@ local function raise_both(first, second)
   raw_error(messages.both(first, second, run.fleet and second.cause or nil), 0)
 end
 
--- True if the rollback has left something that it had to restore. The coordinator of a fleet tells for its shards.
-local function is_incomplete()
-  if run.shard then return false end
-  return native.internal("journal/run").read(native.run_folder()):not_restored()[1] ~= nil
+-- Records what the run has left otherwise than its operator wanted. The coordinator of a fleet tells for its shards.
+local function has_left_something(state)
+  local may_have = state == "rolled_back" or run.resuming or run.fleet or skips.has_pending or left.has_finding
+  if run.shard or state == "settled" or native.is_plan() or not may_have then return false end
+  local entries = left.of(native.internal("journal/run").read(native.run_folder()))
+  if entries[1] or notes.left():read() then notes.left():record_value(entries, true) end
+  return entries[1] ~= nil
 end
 
 -- `state`, unless the operator has left work pending.
 local function result_of(state, value)
   skips.report_unused()
+  local is_incomplete = has_left_something(state) or nil
   if skips.has_pending then return { state = "partial" } end
   local foreign_block = host_records and state ~= "settled"
     and native.internal("locks/other_runs/foreign_blocks").left_in_effect()[1]
   return { state = state, value = native.exact_data(value), has_foreign_blocks = foreign_block and true or nil,
-    is_incomplete = state == "rolled_back" and is_incomplete() or nil }
+    is_incomplete = is_incomplete }
 end
 
 -- The change of an unfinished run may have made a precondition false.
 local function is_of_precondition(failure)
   if native.is_stop(failure) or run.shard then return false end
   local codes = native.internal("operator/next_commands").codes_of(native.to_error(failure))
-  return native.internal("front/text").find(codes, "procedure.require") ~= nil
+  return text.find(codes, "procedure.require") ~= nil
 end
 
 local function after(definition, p, ok, value)
@@ -172,7 +191,10 @@ local function after(definition, p, ok, value)
   if not ok and wants_rollback(value) then
     local undone, second = raw_pcall(roll_back, definition, p)
     if not undone then raise_both(value, second) end
-    if not skips.has_pending then raw_error(value, 0) end
+    if not skips.has_pending then
+      has_left_something "rolled_back"
+      raw_error(value, 0)
+    end
     run.found = native.to_error(value)
     return result_of("rolled_back")
   end
@@ -182,6 +204,7 @@ local function after(definition, p, ok, value)
   report_done(with_old_content)
   local result = result_of("done", value)
   if host_records and result.state == "done" then host_records.finish "ended" end
+  if result.state == "done" then native.internal("engine/replay/temp_files").release(nil) end
   returned = result.value
   return result
 end
@@ -190,6 +213,9 @@ local function settle(definition, p, rolls_back)
   -- The second is for host/runtime/declare/result_fields.cpp.
   run.mode, native.replays_to_revert = "settle", true
   replay.begin(rolls_back)
+  if rolls_back and held.has_replaced_runs() then
+    replay.expect_steps(native.internal("rollback/replaced_runs").paths())
+  end
   local ok, failure = raw_pcall(run_script, definition, p)
   if run.aborted then raw_error(run.aborted.failure, 0) end
   if not ok and not frames.is_unwinding(failure) then
@@ -244,7 +270,7 @@ local function read_site(definition, request)
   if definition.has_old_rules then return end
   -- A procedure's file need not require any module of its library.
   if not definition.name:find("/", 1, true) then registry.use(definition.name) end
-  native.internal("site/validation").before_run(site, request.mode, definition.name)
+  native.internal("site/validation").before_run(site, request.mode, definition.name, definition.urgent ~= nil)
   local copy = not definition.name:find("/", 1, true) and native.find_script(definition.name)
   if copy and not copy.is_built_in then
     native.internal("library/overrides").warn_if_outdated(definition.name, copy.file)
@@ -267,7 +293,7 @@ local function take_options(definition, request)
   end
   if request.mode ~= "run" and request.mode ~= "plan" then
     run.rolls_back = request.mode:find("rollback") ~= nil or request.mode == "resume" and native.rolling_back()
-    native.internal("step_kind").is_rollback = run.rolls_back
+    step_kind.is_rollback = run.rolls_back
     for _, work in ipairs(native.pending_work()) do skips.pending_before[work.path] = true end
   end
   if request.mode ~= "cleanup" and not run.rolls_back then pause.check_allowed(definition) end
@@ -279,6 +305,10 @@ local function take_options(definition, request)
   run.id = request.run
   if run.id then held.visit_inherited() end
   inputs.find_departed_hosts(request)
+  left.is_of_shard = request.shard ~= nil
+  if not native.chosen_limit() then return end
+  native.internal("inventory/limit").is_in_hook = is_in_hook
+  if run.id then native.internal("inputs/wider_limit").check(request.wider_limit) end
 end
 
 local function work_as_fleet(definition, p, request)
@@ -359,6 +389,7 @@ local function perform(procedure, request)
   if not native.is_plan() then
     native.internal("procedure/start/open_journal")(definition, p, request, fleet_options)
   end
+  if request.wider_limit and not native.is_plan() then native.internal("inputs/wider_limit").record() end
   if record_key and request.mode ~= "plan" then begin_host_records(definition) end
   local about = native.internal("procedure/start/about")(definition, recorded_p)
   about.procedure = request.recorded_name or about.procedure

@@ -57,6 +57,8 @@ local RULES = {
   { "inputs/sent_secrets", when = sends_changes },
   -- A local file that a step sends counts as an input of the run.
   { "resume/inputs", when = sends_changes },
+  -- No change overwrites the work of a later run, or touches a subject of an unfinished one.
+  { "locks/subject_gate", when = function() return sends_changes() and not run.shard and run.mode ~= "settle" end },
   -- Runs of other machines see this run on each ssh host before its first change there, and this run sees them.
   { "locks/other_runs/host_records", when = has_host_records },
 
@@ -83,6 +85,8 @@ local RULES = {
   { "resume/rechecks", when = frames.may_run_again },
   -- A rollback knows the checks before each step whose undo may restart a server.
   { "rollback/restarts", when = may_roll_back },
+  -- A rollback also undoes the runs that this one has replaced.
+  { "rollback/replaced_runs" },
   -- A rollback asks before it passes an irreversible step.
   { "rollback/irreversible", when = may_roll_back },
   -- A resume names the finished steps that the late work of a skipped host may have outdated.

@@ -10,7 +10,10 @@ local raw_pcall, raw_error = native.pcall, error
 
 local LONG_INTEGER = ("%d"):rep(15)
 
-local frames = {}
+local frames = {
+  ---@type function?  see engine/deferred_enter.lua
+  before_claim = nil,
+}
 local by_id, last_id = {}, 0
 
 local function fail(code, message)
@@ -117,6 +120,7 @@ end
 
 --- Raises if the path is already used for this kind in this run.
 function frames.claim(kind, path)
+  if frames.before_claim and kind ~= "handler" then frames.before_claim() end
   local key = kind .. ":" .. path
   if run.claimed[key] then
     fail("procedure.path_used", "two names of this procedure have the path \"" .. path
@@ -175,6 +179,16 @@ function frames.inside(frame, fn, ...)
   last_id = last_id + 1
   by_id[last_id] = frame
   return frames.scoped({ frame = last_id }, fn, ...)
+end
+
+--- Calls fn(...) in the current frame, which meanwhile has this field. Unlike `with_view`, it also works in a step.
+---@param field string
+---@param fn function
+---@param ... any
+---@return any ...
+function frames.marked(field, fn, ...)
+  local frame = frames.current()
+  return frames.inside(setmetatable({ [field] = true }, { __index = frame, __newindex = frame }), fn, ...)
 end
 
 --- Calls fn(...) inside a lock, deadline or guard that the undos of its steps need again (enclosures.lua).

@@ -11,7 +11,7 @@ local held = {
   locks_hosts = false,
   --- True if it keeps records on its ssh hosts (locks/other_runs/host_records.lua).
   has_host_records = false,
-  --- True if this process has replaced a run of its state directory.
+  --- True if it has replaced a run of its state directory; see has_replaced_runs.
   has_replaced = false,
   --- True if it has blocks of a replaced run.
   has_inherited = false,
@@ -20,6 +20,14 @@ local held = {
 --- True for a run or a plan that may make changes, and has no host in its parameters.
 ---@return boolean
 function held.is_unlocked() return run.definition.makes_changes == true and next(run.targets) == nil end
+
+--- True if this process or an earlier one has replaced a run.
+---@return boolean
+function held.has_replaced_runs()
+  if held.has_replaced or not run.resuming or run.fleet or run.shard then return held.has_replaced and not run.fleet end
+  held.has_replaced = notes.replaces:keys_in(native.internal("journal/run").read(native.run_folder(), 0))[1] ~= nil
+  return held.has_replaced
+end
 
 --- The blocks of replaced runs that are still in effect, as inherited.lua has recorded them.
 ---@return { block: string, from: string, steps: string[], is_left_on_failure: boolean? }[]

@@ -9,7 +9,8 @@ local private_file = native.internal("process/private_file")
 local reads = {}
 
 --- What a call has returned or raised: { ok, results..., n = }. One with only `digest` has to be read again.
----@alias procedure.Outcome { n: integer?, digest: string?, [integer]: any }
+--- `container` has the id and the name of a handle.
+---@alias procedure.Outcome { n: integer?, digest: string?, container: string[]?, [integer]: any }
 
 --- The methods that return handles which mean the same in any process. Others, such as cursors, have a state.
 local RETURNS_NAMED_HANDLES = { container = true, containers = true, image = true, images = true, network = true,

@@ -35,10 +35,14 @@ end
 ---@param paths string[]
 local function expect(kind, paths)
   for _, path in ipairs(paths) do
+    if not pending[kind .. ":" .. path] then count(path, 1) end
     pending[kind .. ":" .. path] = true
-    count(path, 1)
   end
 end
+
+--- Lets the replay go on to these steps, although the journal may lack them.
+---@param paths string[]
+function replay.expect_steps(paths) expect("step", paths) end
 
 --- The steps with changes whose undo, or that of a handler around them, is still to come.
 ---@param prefix string  only steps and handlers whose paths begin so

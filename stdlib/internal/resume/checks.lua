@@ -30,6 +30,7 @@ local checks = {}
 ---@field frame table
 ---@field is_current boolean?  this process has checked it
 ---@field in_rollback boolean?  false: it protects no restart of a rollback
+---@field protects_undos boolean?  a rollback checks it before any undo that it protects, whatever its command
 
 -- What follows a check ------------------------------------------------------------------------------------------------
 
@@ -138,7 +139,12 @@ local check_once
 
 ---@param check procedure.Check
 local function add(check)
-  if frames.collects_checks(check.frame) then table.insert(lanes.current().latest_checks, check) end
+  check.protects_undos = check.in_rollback == true
+  if frames.collects_checks(check.frame) and check.protects_undos then
+    check.frame.lasting_checks = text.append(check.frame.lasting_checks or {}, { check })
+  elseif frames.collects_checks(check.frame) then
+    table.insert(lanes.current().latest_checks, check)
+  end
   if check.is_current or not frames.rechecks(check.frame) then return end
   local mark = notes.checked_again(check.path):read()
   check.passed = math.max(check.passed, mark and mark.record or 0)
@@ -200,7 +206,7 @@ end
 ---@param may_be_own_work boolean?  a change in doubt may have made it false
 ---@return boolean  false: the operator wants another check
 function checks.ask(check, seen, reason, may_be_own_work)
-  return doubt.halt { path = check.path, key = ("%s (check)@%d"):format(check.path, check.passed),
+  return doubt.halt { path = check.path, key = doubt.key(check.path, check.passed, "check"),
     text = ('The %s "%s" no longer holds%s.\n%s\n'):format(check.noun, check.path,
       seen == nil and "" or "; seen: " .. native.seen_in_error(seen), reason),
     choices = { "again", "continue" }, in_tests = may_be_own_work and "continue" or nil,

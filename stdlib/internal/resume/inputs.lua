@@ -70,8 +70,14 @@ function inputs.begin(request)
   if native.seam then return end
   points.plug("resume/inputs", { before_change = function(...) native.internal("inputs/sent_files")(...) end })
   local has_inventory = native.chosen_inventory() and run.definition.makes_changes and not request.shard
-  if has_inventory and not request.corrects_hosts then
-    native.internal("inputs/edited_inventory")[run.resuming and "warn" or "record"]()
+  if not has_inventory then return end
+  local edited_inventory = native.internal("inputs/edited_inventory")
+  if request.corrects_hosts then
+    edited_inventory.name_unused()
+  elseif run.resuming then
+    edited_inventory.compare(request.may_have_other_hosts)
+  else
+    edited_inventory.record()
   end
 end
 

@@ -22,12 +22,14 @@ local protecting = {}
 ---@field process "rollback"|"resume"
 ---@field name string  of its question
 
---- The checks of this lane and of those around it that no change follows so far, and the guards around the caller.
+--- The checks of this lane and of those around it that no change follows so far, those with `in_rollback = true`, and
+--- the guards around the caller.
 ---@return procedure.Check[]
 function protecting.current()
   ---@type procedure.Lane?
   local lane, list = lanes.current(), {}
   while lane do list, lane = text.append(text.append({}, lane.latest_checks), list), lane.parent end
+  for _, frame in ipairs(text.chain(frames.current(), "parent")) do text.append(list, frame.lasting_checks or {}) end
   local enclosure = frames.current().enclosure
   while enclosure do list[#list + 1], enclosure = enclosure.check, enclosure.outer end
   return list
@@ -74,6 +76,13 @@ local function next_count(found)
   return ((notes.accepted_check(found.name, found.process):read() or {}).count or 0) + 1
 end
 
+--- The key that accepts a check of a rollback in advance, for all hosts.
+---@param check procedure.Check
+---@return string
+local function general_key(check)
+  return (check.frame.path == "" and check.path or check.path:sub(#check.frame.path + 2)) .. " (rollback)"
+end
+
 ---@param found procedure.FalseCheck
 ---@return procedure.Asked
 local function question_of(found)
@@ -105,7 +114,8 @@ end
 function protecting.await(check, action, process, name)
   local found = { check = check, action = action, process = process, name = name or check.path }
   if is_accepted[found.name] then return nil end
-  if doubt.given_for(question_of(found)) == "continue" then
+  local general = process == "rollback" and native.internal("operator/questions/answers").given(general_key(check))
+  if general == "continue" or doubt.given_for(question_of(found)) == "continue" then
     doubt.record_decision(found.name, "continue", "--answer")
     accept(found)
     return nil

@@ -117,7 +117,7 @@ end
 ---@return boolean
 local function asks_to_follow(fact, cause, difference, use)
   -- The key has no value: that of a running server may differ in each resume.
-  return doubt.halt { path = fact.path, key = ("%s (stale)@%d"):format(fact.path, fact.last_read), frame = fact.frame,
+  return doubt.halt { path = fact.path, key = doubt.key(fact.path, fact.last_read, "stale"), frame = fact.frame,
     text = ('The fact "%s" was read before %s:\n%s\n%s.\n'):format(fact.path, cause, difference, use),
     choices = fact.frame.settled and { "keep" } or { "follow", "keep" }, in_tests = "keep",
     meanings = { follow = "continue with the new value, and repeat the checks after it; undos get the recorded one",

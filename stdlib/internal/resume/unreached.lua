@@ -53,7 +53,7 @@ local function ask(path, group, next_step)
   local step_key = decision.key(path, native.step_state(path).sent)
   local given = doubt.given_for { path = path, key = step_key, choices = { "skip-rest" }, meanings = {} }
   if given then doubt.record_decision(path, given, "--answer") end
-  local answer = given or doubt.halt { path = path, key = decision.key(path, record.attempted, "not reached"),
+  local answer = given or doubt.halt { path = path, key = doubt.key(path, record.attempted, "not reached"),
     step_key = step_key,
     text = ('The step "%s" has not finished, but the script %s. A value that it reads outside of steps has changed;'
       .. " read such values with ctx:fact. The step sent:\n%s"):format(path,

@@ -12,7 +12,11 @@ local run = native.internal("process/run")
 local step_kind = native.internal("step_kind")
 local text = native.internal("front/text")
 
-local first_questions = {}
+local first_questions = {
+  --- The questions whether it may begin that a planned rollback would have.
+  ---@type procedure.Asked[]
+  planned = {},
+}
 
 --- The questions about the undos and the steps of blocks that an earlier process has left unfinished.
 ---@param entries procedure.Undo[]
@@ -77,6 +81,38 @@ local function about_passing(entries)
   return text.append(questions, { native.internal("operator/questions/skipped_loops").rollback_question(entries) })
 end
 
+---@param entries procedure.Undo[]
+---@return procedure.Asked[]
+local function open_about_passing(entries)
+  return text.map(about_passing(entries), function(question) return not doubt.given_for(question) and question end)
+end
+
+--- A refusal with these questions as further reasons. The commands that accept it then answer them, too.
+---@param code string
+---@param message string
+---@param fields { detail: table, target: string? }
+---@param questions procedure.Asked[]
+---@return table
+function first_questions.refusal(code, message, fields, questions)
+  local reasons = text.map(questions, function(question) return (question.text:gsub("^T", "t"):gsub("\n$", "")) end)
+  fields.detail.answers = questions[1] and text.map(questions, function(question)
+    return { key = question.key, answer = question.choices[1] }
+  end)
+  return native.new_error(code, table.concat(text.append({ message }, reasons), "\nBesides, "), fields)
+end
+
+--- So that a rollback asks once.
+---@param failure any  of the look at the undos
+---@param entries procedure.Undo[]
+---@return any
+function first_questions.add_to_obstacles(failure, entries)
+  local has_obstacles = native.is_error(failure) and not native.is_stop(failure) and (failure.detail or {}).obstacles
+  local questions = has_obstacles and open_about_passing(entries) or {}
+  if not questions[1] then return failure end
+  return first_questions.refusal(failure.code, failure.message, { detail = failure.detail, target = failure.target },
+    questions)
+end
+
 --- An automatic rollback first restores what it can. It asks only about a point of no return or an irreversible step.
 ---@param entries procedure.Undo[]
 ---@param is_automatic boolean
@@ -97,6 +133,7 @@ end
 --- Lists those questions, and the ones about failed blocks.
 ---@param entries procedure.Undo[]
 function first_questions.plan(entries)
+  first_questions.planned = open_about_passing(entries)
   for _, question in ipairs(text.append(about_passing(entries), text.map(blocks_of(entries), question_of))) do
     if not doubt.given_for(question) then
       planned.describe_step(question.path, question.path, nil, false)

@@ -2,6 +2,7 @@
 -- writable again, while the new one stays promoted.
 local native = ...
 
+local doubt = native.internal("operator/questions/doubt")
 local notes = native.internal("journal/notes")
 local points = native.internal("process/points")
 local rejected = native.internal("journal/rejected")
@@ -53,7 +54,7 @@ function irreversible.question(entries)
   if not paths[1] then return nil end
   local lines = text.map(paths, function(path) return ('"%s": %s'):format(path, loss_of(path)) end)
   local name = paths[1] .. " (irreversible)"
-  return { path = name, key = ("%s@%d"):format(name, native.step_state(paths[1]).last_change),
+  return { path = name, key = doubt.key(paths[1], native.step_state(paths[1]).last_change, "irreversible"),
     text = ('The rollback would undo earlier steps, such as "%s", but cannot undo:%s\n'):format(
       native.internal("step_kind").forward(assert(undo_before(paths[1], entries)).path),
       text.listing(lines, MOST_NAMED)),

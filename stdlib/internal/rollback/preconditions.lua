@@ -1,5 +1,5 @@
--- A rollback restarts a server only if the checks that protected that restart hold (resume/protecting_checks.lua). It
--- evaluates them just before each host, so that the hosts before it have recovered.
+-- A rollback restarts a server, or calls a guarded undo, only if the checks that protect it hold
+-- (resume/protecting_checks.lua). It evaluates them just before each host, so that the hosts before it have recovered.
 local native = ...
 
 local block_undos = native.internal("rollback/block_undos")
@@ -123,22 +123,25 @@ function Preconditions.new(entries, is_automatic)
   for position, entry in ipairs(entries) do
     local host, checks = host_of(entry.frame), text.append({}, entry.protecting_checks or {})
     if host ~= "" then stretch_from = position + 1 end
-    if entry.handler or entry.restarts or entry.enters and not entry.enters:is_harmless() then
-      text.append(checks, of_loops[loop_of(entry.frame) or false] or {})
-    end
+    local is_restart = entry.handler or entry.restarts or entry.enters and not entry.enters:is_harmless()
+    if is_restart then text.append(checks, of_loops[loop_of(entry.frame) or false] or {}) end
+    local step = not entry.handler and not entry.block_action and run.undos[step_kind.forward(entry.path)] or {}
+    text.append(checks, text.map(step.protecting_checks or {}, function(one) return one.protects_undos and one end))
     checks = text.map(text.unique(checks), function(check) return check.in_rollback ~= false and check end)
     for _, check in ipairs(checks) do
       self.by_host[host] = self.by_host[host] or {}
       local protection = text.find(self.by_host[host], check, "check")
       if not protection then
         local is_shared_guard = check.noun == "guard" and host_of(check.frame) ~= host
-        -- Outside of a loop, an automatic rollback first repairs what the later steps have broken.
         protection = { check = check, entries = {}, name = text.join(" for ", check.path, is_shared_guard and host),
-          from = host ~= "" and 1 or is_automatic and position or stretch_from }
+          from = position }
         table.insert(self.by_host[host], protection)
       end
       table.insert(protection.entries, entry)
-      protection.from = math.min(protection.from, start_of(entry, position_of))
+      -- The undos of later steps may be what makes a guard true again, so only a restart is checked before them.
+      -- Outside of a loop, an automatic rollback first repairs what the later steps have broken.
+      local first = is_restart and (host ~= "" and 1 or not is_automatic and stretch_from) or position
+      protection.from = math.min(protection.from, first, start_of(entry, position_of))
       protection.is_settled = protection.is_settled or is_broken[entry]
     end
   end
@@ -166,7 +169,10 @@ local function action_of(protection, position)
     local may_end = block and block.is_found_in_effect and native.is_plan() and native.planned_changes() > 0
     local is_in_effect = block and (block.has_worked or block:is_in_effect()) and not may_end
     if entry.position >= position and not idle.is_idle(entry) and not is_in_effect then
-      if entry.restarts then return ('undo "%s", which restarts a service'):format(step_kind.forward(entry.path)) end
+      if not (block or entry.handler) then
+        local reason = entry.restarts and ", which restarts a service" or ""
+        return ('undo "%s"%s'):format(step_kind.forward(entry.path), reason)
+      end
       return block and ('enter "%s"'):format(block.path) or ('run the handler "%s"'):format(entry.handler.path)
     end
   end
@@ -261,6 +267,15 @@ function Preconditions:plan(entry)
         .. "\nUnless it holds by then, the rollback asks")
     end
   end
+end
+
+--- The paths of the checks that protect an entry.
+---@param entry procedure.Undo
+---@return string[]
+function Preconditions:paths_for(entry)
+  return text.unique(text.map(self:of_entry(entry), function(protection)
+    return text.find(protection.entries, entry) and protection.check.path
+  end))
 end
 
 return Preconditions

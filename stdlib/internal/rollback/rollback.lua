@@ -10,6 +10,7 @@ local step_options = native.internal("engine/step_options")
 local continuation = native.internal("engine/replay/continuation")
 local doubt = native.internal("operator/questions/doubt")
 local enclosures = native.internal("engine/enclosures")
+local first_questions = native.internal("rollback/first_questions")
 local idle = native.internal("rollback/idle")
 local irreversible = native.internal("rollback/irreversible")
 local look_ahead = native.internal("rollback/look_ahead")
@@ -209,7 +210,6 @@ end
 -- The undos, with the entries that enter and leave the blocks around them.
 local function entries_of(list)
   local undos = list.undos
-  native.internal("engine/cleanup").warn_of_undos(undos)
   for _, undo in ipairs(undos) do undo.is_undo, undo.is_whole = true, step_options.is_whole(undo.options) end
   idle.begin(undos)
   undos = run.blocks[1] and native.internal("rollback/block_undos").arrange(undos) or undos
@@ -228,8 +228,10 @@ function rollback.run(after_failure)
   local undos = entries_of(list)
   local is_automatic = after_failure and run.on_failure == "rollback" or run.options.obstacles == "postpone"
   local preconditions = Preconditions.new(undos, is_automatic)
-  local blocked_items, has_left_item = look_ahead.run(undos, scope_of, after_failure), false
-  native.internal("rollback/first_questions").ask(undos, is_automatic)
+  local has_looked, blocked_items = raw_pcall(look_ahead.run, undos, scope_of, after_failure)
+  if not has_looked then raw_error(first_questions.add_to_obstacles(blocked_items, undos), 0) end
+  local has_left_item = false
+  first_questions.ask(undos, is_automatic)
   if not native.rolling_back() then native.record("rollback", { state = "begun" }, true) end
   native.internal("engine/replay/lost_variables").record(undos)
   irreversible.record_unlisted(list.without_undo)
@@ -266,6 +268,7 @@ function rollback.run(after_failure)
   preconditions:finish(run_entries)
   native.internal("rollback/block_undos").finish_postponed()
   for _, check in ipairs(obstacles.last_checks) do check() end
+  native.internal("rollback/loaded_files")(undos)
   look_ahead.report_postponed()
   if ready_steps.all[1] then native.internal("ensure/resume/comparison").at_end({}) end
   native.record("rollback", { state = skips.has_pending and "partial" or "done" }, true)
@@ -345,12 +348,14 @@ function rollback.plan()
   local undos = entries_of(list)
   if run.handlers[1] or run.blocks[1] then look_ahead.for_plan(undos, scope_of) end
   obstacles.begin_pass()
-  native.internal("rollback/first_questions").plan(undos)
+  first_questions.plan(undos)
   local preconditions = Preconditions.new(undos)
   for _, undo in ipairs(undos) do
     local plan = undo.block_action or plan_one
     preconditions:plan(undo)
     plan(undo)
+    local paths = planned.changing[undo.path] and preconditions:paths_for(undo) or {}
+    if paths[1] then native.plan_remark(undo.path, "protected by " .. text.quoted(paths)) end
   end
   for _, work in ipairs(list.skipped) do
     planned.describe_step(work.path, work.path .. " (skipped; it stays pending)", nil, false)

@@ -5,6 +5,7 @@ local dropped = native.internal("resume/dropped_steps")
 local notes = native.internal("journal/notes")
 local run = native.internal("process/run")
 local frames = native.internal("process/frame")
+local held = native.internal("process/held_locks")
 local no_return = native.internal("engine/no_return")
 local replay = native.internal("process/replay")
 local skips = native.internal("operator/questions/skips")
@@ -232,6 +233,7 @@ end
 return function(after_failure)
   local refusal = check_point_of_no_return()
   check_commands_ended(after_failure)
+  if held.has_replaced_runs() then native.internal("rollback/replaced_runs").add() end
   check_reached(after_failure)
   local list = { undos = {}, without_undo = {}, skipped = skips.items_to_undo() }
   for _, undo in ipairs(remaining(all_undos())) do

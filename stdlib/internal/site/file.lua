@@ -9,7 +9,8 @@ local registry = native.internal("library/registry")
 ---@field unused { path: string, content: string, advice: string }? see unused_file.lua
 ---@field is_loading boolean? it may read a library's settings meanwhile
 ---@field settings table<string, table>? by library, once the file has run
----@field call_with_uses fun(fn: function, ...): any inside a procedure, which sets it: adds the site's permissions
+---@field call_as_hook fun(fn: function, ...): any inside a procedure, which sets it: adds the site's permissions, and
+--- lifts --limit
 ---@field in_use table the result of `read` with which the procedure runs; empty before that
 local file = { in_use = {} }
 
@@ -189,13 +190,13 @@ function file.uses_with(uses)
   return all
 end
 
---- Gives the functions that libraries call directly the site's permissions.
+--- Makes the functions that libraries call directly run as hooks of the site.
 ---@param functions any
-local function grant_uses(functions)
+local function mark_as_hooks(functions)
   for name, fn in pairs(type(functions) == "table" and functions or {}) do
     functions[name] = type(fn) ~= "function" and fn or function(...)
       if native.frame() == 0 then return fn(...) end
-      return file.call_with_uses(fn, ...)
+      return file.call_as_hook(fn, ...)
     end
   end
 end
@@ -264,10 +265,8 @@ local function load(path, run)
     if unload_libraries(before) then site = run() end
   end
   site_uses = site.uses or {}
-  if site.uses then
-    grant_uses(site.hooks)
-    for _, checks in pairs(site.checks or {}) do grant_uses(checks) end
-  end
+  mark_as_hooks(site.hooks)
+  for _, checks in pairs(site.uses and site.checks or {}) do mark_as_hooks(checks) end
   return site
 end
 

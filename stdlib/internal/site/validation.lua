@@ -114,9 +114,13 @@ local function refuse_unread(site, procedure)
 end
 
 --- Raises for a wrong value in the settings of site.lua, or in a copy of a settings file that is loaded.
-function validation.settings()
+---@param is_urgent boolean?  only the libraries in use count
+function validation.settings(is_urgent)
   local settings = native.internal("site/settings")
-  for _, library in ipairs(names.sorted(file.settings)) do settings.values(assert(registry.section(library))) end
+  for _, library in ipairs(names.sorted(file.settings)) do
+    local section = assert(registry.section(library))
+    if not is_urgent or text.find(registry.used(), section.library) then settings.values(section) end
+  end
   for _, library in ipairs(names.sorted(settings.loaded)) do
     local problems = settings.loaded[library].problems
     if problems[1] then error(native.new_error("script.site", table.concat(problems, "\n  ")), 0) end
@@ -147,16 +151,21 @@ end
 ---@param site table
 ---@param mode string of the request; an outdated key must not prevent a rollback
 ---@param procedure string
-function validation.before_run(site, mode, procedure)
+---@param is_urgent boolean  it must not be stopped by the entries for others. Any other run is, because a misspelt name
+--- may hide its own hook
+function validation.before_run(site, mode, procedure, is_urgent)
   for _, message in ipairs(file.misspelt_keys(site)) do native.warn(message) end
   if mode == "run" or mode == "plan" then
     refuse_unread(site, procedure)
-    validation.settings()
+    validation.settings(is_urgent)
     check_required_settings()
     validation.warn_of_missing_files(site, procedure)
   end
   if site.steps and (mode == "run" or mode == "plan" or mode == "resume") then
-    for _, entry in ipairs(names.sorted(site.steps)) do check_procedure(entry) end
+    local library = procedure:match("^[^./]+%.")
+    for _, entry in ipairs(names.sorted(site.steps)) do
+      if not is_urgent or library and text.starts(entry, library) then check_procedure(entry) end
+    end
     native.internal("site/hook_validation").before_run(site, procedure, mode == "resume")
   end
 end

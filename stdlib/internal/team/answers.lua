@@ -50,9 +50,9 @@ end
 ---@return procedure.Holder[]
 function answers.holders(given) return native.lock_holders_for(given.names, given.id or "") end
 
----@param given { hosts: string[] }
+---@param given { hosts: string[], urgent: others.Urgency? }
 ---@return table[]  UnfinishedRun of ops.procedure
-function answers.locking_runs(given) return native.internal("journal/locking_runs")(given.hosts) end
+function answers.locking_runs(given) return native.internal("journal/locking_runs")(given.hosts, given.urgent) end
 
 ---@param given { id: string, options: history.LaterRunOptions }
 ---@return team.LaterRuns

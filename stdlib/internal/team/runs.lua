@@ -128,18 +128,19 @@ end
 
 --- For ops.procedure.unfinished. Without an answer of the machine, a script that only advises goes on.
 ---@param hosts string[]
+---@param urgent others.Urgency?
 ---@return table[]
-function runs.locking(hosts)
+function runs.locking(hosts, urgent)
   local project = native.project or {}
   if not native.copy_target() and project.journal_copy then machine.use(project.journal_copy, native.project) end
-  if not native.copy_target() then return native.internal("journal/locking_runs")(hosts) end
+  if not native.copy_target() then return native.internal("journal/locking_runs")(hosts, urgent) end
   local there, failure = machine.try(function()
     if native.is_copy_machine_here() then return {} end
     runs.refresh_unfinished()
-    return machine.ask("locking_runs", { hosts = hosts })
+    return machine.ask("locking_runs", { hosts = hosts, urgent = urgent })
   end)
   if failure then native.warn("the team's runs are unknown: " .. failure.message) end
-  local found = native.internal("journal/locking_runs")(hosts)
+  local found = native.internal("journal/locking_runs")(hosts, urgent)
   for _, run in ipairs(there or {}) do
     if not runs.find_here(run.run) then found[#found + 1] = run end
   end

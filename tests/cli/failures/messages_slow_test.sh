@@ -170,7 +170,7 @@ deploy "$CONF $MIGRATE"
 program migrate "$BROKEN"
 run run deploy.lua --hosts web1
 fails run deploy.lua --hosts web1
-follow '--rollback'
+follow '--rollback' 7
 
 situation "The script was edited"
 deploy "$CONF"' ctx:step("check", function() ctx:fail("the disk is 97% full") end)'
@@ -267,7 +267,7 @@ run run --inventory hosts.ini deploy.lua --hosts web1
 rm ci.key
 fails resume last --rollback
 echo web1 >hosts.ini
-follow '--inventory'
+follow '--inventory' 7
 
 situation "An SQL statement fails"
 deploy 'local db = require("mysql").connect { socket = os.getenv("SITE") .. "/mysql.sock", user = "root" }

@@ -63,7 +63,8 @@ cat >/mnt/later.lua <<'LUA'
 return require("ops.procedure").define { summary = "x", uses = { ["local"] = "change" },
   run = function(ctx) ctx:step("write", { run = function() require("local").chmod("login", "0644") end }) end }
 LUA
-run run /mnt/later.lua
+run run /mnt/later.lua --if-locked beside
+exits 0 "a later run"
 run resume "$id" --rollback --obstacles keep
 exits 5 "a later run has changed a file of the run"
 holds "it is named" grep -qF -- --ignore-later-runs "$TMPDIR/stderr"

@@ -27,7 +27,7 @@ run show last
 same "show offers it" 1 "$(count '^or roll back with: ')"
 
 TERM=xterm on_terminal resume last --rollback
-exits 0 "the rollback"
+exits 7 "the rollback"
 holds "its recap" grep -qE '^  eu/west +1 undone' "$TMPDIR/stdout"
 run show last
 same "groups, undone steps and offers" "1 2 0" \
@@ -94,7 +94,7 @@ on_terminal show last
 same "the same in show" "1 1 1" \
   "$(count '^ +web: .*disk full') $(count '^ +full \[script.error') $(count 'see the error above \[local.exit')"
 in_terminal 'stty rows 80 cols 100; ' resume --no-live --rollback last
-exits 0 "a rollback that leaves changes"
+exits 7 "a rollback that leaves changes"
 same "the failed step is undone" 1 "$(count '^ +web +1 undone')"
 on_terminal show last
 same "what remains in show" "1 1" "$(count '^  a/fill: no undo ran') $(count '^  a/directory data: .*data')"

@@ -55,7 +55,7 @@ rm fail-*
 sed -i 's/"stamp = "/"time = "/' p.lua
 run resume last --edited
 exits 3 "the steps in a block that was left may be outdated"
-mapfile -t keep < <(grep -oE "[^']* \(outdated\)@[0-9]+=keep" "$TMPDIR/stderr" | sort -u | sed 's/^/--answer=/')
+mapfile -t keep < <(grep -oE "[^']* \(outdated\)(@[0-9]+)?=keep" "$TMPDIR/stderr" | sort -u | sed 's/^/--answer=/')
 resumes_as_planned "a block that was left" 0 --edited "${keep[@]}"
 logged "out-a first-a second-a in-a out-a restart-a in-a out-b first-b second-b restart-b in-b"
 holds "the file has the edit" grep -qx 'time = 0' a/app.conf

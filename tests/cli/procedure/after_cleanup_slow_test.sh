@@ -46,15 +46,16 @@ for cleanup in "$TYPED" "machine.run({ 'sh', '-c', ':' }, { repeatable = true })
   holds "an own step that deletes is not repeated unasked" test -e shared/data/rows
 done
 
-for way in skip:new rollback:old; do
+for way in "skip new 0" "rollback old 7"; do
+  read -r word served code <<<"$way"
   fail_below "$TYPED" "on:absent('shared/data', { recursive = true }) $IMPORT deploy('a')"
   run resume last
   exits 3 "a later step may have changed the path, so the resume asks"
   said "Running it again may delete or overwrite the work of later steps."
-  if [[ $way == skip:* ]]; then answers skip; else run resume last --rollback; fi
-  exits 0 "after the question: ${way%:*}"
+  if [[ $word == skip ]]; then answers skip; else run resume last --rollback; fi
+  exits "$code" "after the question: $word"
   holds "the import stays" test -e shared/data/rows
-  serves "${way#*:} old old"
+  serves "$served old old"
 done
 
 for cleanup in "machine.delete('shared/flag')" "machine.run({ 'rm', '-f', 'shared/flag' }, { repeatable = true })"; do
@@ -100,12 +101,12 @@ touch repaired
 run resume last
 exits 0 "it reopens the steps all the same"
 
-START="machine.write_file('shared/running', '')"
+START="machine.run({ 'sh', '-c', ': >shared/running' }, { repeatable = true })"
 fail_below "$START" "ctx:step('stop', { run = function() machine.delete('shared/running') end, undo = function() $START end })
   on:file('a/conf', 'new')" "touch shared/running"
 run resume last --rollback
-exits 0 "undos after their clean-up"
-said 'the clean-up "leave" has already run. If it has reverted the step "stop", then "undo: file a/conf" runs without'
+exits 7 "undos after their clean-up"
+said 'the clean-up "leave" had run before the undo of "file a/conf"'
 
 for way in cleanup "resume --rollback"; do
   procedure_2 "ctx:cleanup('leave', function() sh('leave', { repeatable = true }) end)
@@ -116,7 +117,7 @@ for way in cleanup "resume --rollback"; do
   exits 137 "a resume is killed"
   # shellcheck disable=SC2086  # a command and its option
   run $way last
-  exits 0 "$way: the clean-up that had run is owed again"
+  exits "$([[ $way == cleanup ]] && echo 0 || echo 7)" "$way: the clean-up that had run is owed again"
   logged "leave work leave"
 done
 finish

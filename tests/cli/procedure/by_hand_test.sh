@@ -71,7 +71,7 @@ exits 2 "fails at its end"
 run show last
 holds "shown" grep -q '^  cable: "plugged" (manual, by --answers)' "$TMPDIR/stdout"
 run resume last --rollback
-exits 0 "rolled back"
+exits 7 "rolled back"
 hide_ids
 says <<'SAYS'
 opshost: the run RUN is rolled back, except for manual steps: "cable". Undo them by hand

@@ -62,7 +62,7 @@ exits 3 "a renamed step is not repeated without a question"
 said "  zookeeper.export/write the nodes"
 same "the export" kept "$(cat app.export)"
 run resume "$id" --rollback
-exits 0 "the run rolls back"
+exits 7 "the run rolls back"
 holds "its file is gone" test ! -e note
 
 stopped
@@ -82,7 +82,7 @@ What to do: remove the reason in the message, then run or resume it.
 END
 holds "its journal has no new record" cmp {before,"$OPSHOST_STATE"}/runs/"$id"/journal.jsonl
 run resume "$id" --rollback
-exits 0 "it rolls back from its journal"
+exits 7 "it rolls back from its journal"
 holds "its file is gone" test ! -e note
 
 # A user's library, whose rollback must not use the renamed step.

@@ -161,7 +161,7 @@ for catch in "local results = ctx:each({ 'b' }, { on_error = 'collect' }, deploy
   mv b/restarts b/kept
   mkdir b/restarts
   run run --json p.lua
-  exits 0 "the script catches the failure of a handler"
+  exits 7 "the script catches the failure of a handler"
   said "these handlers are still due, because the script has continued after a failure in them or in their bodies. Do their work by hand: b/restart"
   json .due_handlers '["b/restart"]'
   run run p.lua

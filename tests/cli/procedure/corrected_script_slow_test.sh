@@ -133,7 +133,7 @@ run run p.lua
 exits 2 "a run with every kind of step"
 sed -i '/-- old$/d' p.lua
 run resume last --rollback --edited
-exits 0 "is rolled back after their lines were deleted"
+exits 7 "is rolled back after their lines were deleted"
 same "the files" "$before" "$(picture site)"
 holds "a sensitive step stays so" test -z "$(grep -l hunter "$TMPDIR"/std* state/runs/*/journal*)"
 
@@ -151,7 +151,7 @@ run resume last --rollback --edited
 holds "the undo of a deleted step keeps its guard" test "$status" != 0 -a -e shpo
 touch open
 run resume last --rollback --edited
-exits 0 "and runs when that allows it"
+exits 7 "and runs when that allows it"
 holds "the file is gone" test ! -e shpo
 
 # Own steps ---------------------------------------------------------------------------------------------------------------
@@ -215,7 +215,7 @@ run run p.lua
 run resume last --edited --yes
 exits 3 "a resume of an unedited script that misses a failed step"
 answers '--rollback.*'
-exits 0 "the printed rollback"
+exits 7 "the printed rollback"
 holds "has undone the step" test ! -e mark
 run run p.lua
 asks "no longer reaches it"

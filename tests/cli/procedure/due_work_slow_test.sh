@@ -29,7 +29,7 @@ logged "first first reload first"
 nightly "repeatable = false, run = function() sh 'migrate' sh 'reload' end"
 fails_at reload
 run run p.lua --if-locked replace
-exits 0 "a handler that has sent an unrepeatable change"
+exits 7 "a handler that has sent an unrepeatable change"
 mentions "these handlers are still due, because a replaced run has left them"
 logged "first migrate first"
 
@@ -70,7 +70,7 @@ with_variable
 run run p.lua
 holds "a done run keeps its variables for a rollback" has_variables
 run resume last --rollback
-exits 0 "its rollback"
+exits 7 "its rollback"
 logged "other switch last back-to-one undo-other"
 holds "which deletes them" lacks_variables
 

@@ -36,7 +36,7 @@ run plan --rollback last
 holds "the plan of a rollback enters the block" grep -q 'undo: a/drained (enter) (2)' "$TMPDIR/stdout"
 : >log
 run resume last --rollback
-exits 0 "a rollback enters each block"
+exits 7 "a rollback enters each block"
 logged "out-b down-b in-b out-a down-a in-a"
 holds "enter and leave do not count as steps without an undo" test -z "$(grep -F '(enter)' "$TMPDIR/stderr")"
 
@@ -65,7 +65,7 @@ exits 2 "nor does a rollback"
 logged "out-a up-a down-a"
 rm broken-a
 run resume last
-exits 0 "the rollback leaves the block when the host is healthy"
+exits 7 "the rollback leaves the block when the host is healthy"
 logged "out-a up-a down-a in-a"
 
 pool 'verify = is_healthy,'
@@ -100,12 +100,12 @@ touch fail-restart-a
 run run p.lua
 run cleanup last --yes
 exits 3 "without verify a clean-up asks"
-mentions "cleanup $(basename state/runs/*) --answer 'a/drained (unverified)@"
+mentions "cleanup $(basename state/runs/*) --answer 'a/drained (unverified)="
 run resume last --rollback --yes
 exits 3 "and so does a rollback, before its first undo"
 logged "out-a up-a"
 answers continue
-exits 0 "the operator has checked the host"
+exits 7 "the operator has checked the host"
 logged "out-a up-a down-a in-a"
 
 pool 'verify = is_healthy,' 'max_fail = 1'
@@ -120,14 +120,14 @@ exits 7 "the operator leaves that host out"
 logged "down-a out-b down-b in-b"
 rm broken-a
 run resume last
-exits 0 "and returns it later"
+exits 7 "and returns it later"
 logged "down-a out-b down-b in-b in-a"
 
 pool 'verify = is_healthy,' 'serial = 2'
 run run p.lua
 : >log
 run resume last --rollback
-exits 0 "hosts of one batch are rolled back one at a time"
+exits 7 "hosts of one batch are rolled back one at a time"
 same "the log" "out down in out down in" "$(cut -d- -f1 log | xargs)"
 
 for catch in 'ctx:try("may fail", block, { "local.exit" })' 'pcall(block)'; do

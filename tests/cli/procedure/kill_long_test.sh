@@ -46,10 +46,13 @@ in_world killed "${begin[@]}" --dir "$worlds/killed/dir" --fails || true
 snapshot failed
 back_failed() { back failed; }
 roll_back=("$OPSHOST" resume --rollback --answers "$answers" --in-doubt retry)
-in_world killed "${roll_back[@]}" "$(run_id killed)"
+# Some of its steps have no undo.
+end_code=7
+in_world killed "${roll_back[@]}" "$(run_id killed)" || same "the rollback's exit code" "$end_code" $?
 picture killed >rolled_back.txt
 holds "every effect was taken back" test "$(grep -c '^unmade' rolled_back.txt)" = "$(grep -c '^made' rolled_back.txt)"
 every_point rollback rolled_back.txt back_failed -- "${roll_back[@]}" "$(run_id failed)"
+end_code=0
 
 # A run that was killed while it owed two clean-ups, which are then put back and nothing else.
 number=30

@@ -36,6 +36,9 @@ run run p.lua
 id=$(last_id)
 touch repaired
 TEXT=newer run run p.lua
+exits 5 "a stopped run without hosts locks the file that it has changed"
+said "has changed $PWD/a/conf on"
+TEXT=newer run run p.lua --if-locked beside
 run resume "$id" --rollback --ignore-later-runs
 exits 2 "the rollback stops at the foreign file, and has changed nothing"
 run resume "$id"
@@ -56,7 +59,7 @@ run run p.lua --hosts b
 shown '[.commands[].command] | last' "opshost resume $id --rollback" "$id"
 ln -s notes shared/link
 for note in shared/notes/a shared/link/a "$PWD/shared//notes/../notes/a"; do
-  NOTE=$note run run p.lua --hosts c
+  NOTE=$note run run p.lua --hosts c --if-locked beside
   later=$(last_id)
   run resume "$id" --rollback
   exits 5 "a run on another host that has written the same local file is in the way"
@@ -77,7 +80,7 @@ run plan --rollback "$id"
 exits 10 "a repair by hand does not block an unfinished run"
 said "could overwrite later changes"
 touch repaired
-TEXT=newer run run p.lua
+TEXT=newer run run p.lua --if-locked beside
 later=$(last_id)
 run resume "$id" --rollback
 exits 5 "a later procedure does"
@@ -93,8 +96,8 @@ run plan --rollback "$later"
 exits 10 "a script that has written another file does not block a finished run"
 echo 'require("local").run { "true" }' >command.lua
 run run command.lua
-run resume "$later" --rollback
-exits 5 "a script with a command does"
+run plan --rollback "$later"
+exits 10 "nor does a command, because no undo of that run sends one"
 
 scenario "on:file('conf', 'new') need('repaired') on:file('version', 'new')"
 sed -i '/params =/d' p.lua
@@ -155,16 +158,16 @@ id=$(last_id)
 run run p.lua --hosts b
 run run p.lua --hosts a
 idle=$(last_id)
-for command in "plan --rollback" "resume --rollback"; do
-  # shellcheck disable=SC2086  # two words
-  run $command last
-  exits 0 "$command with nothing to undo"
+for way in "plan 0" "resume 7"; do
+  read -r command code <<<"$way"
+  run "$command" --rollback last
+  exits "$code" "$command --rollback with nothing to undo"
   same "it names the run with the changes" "warning: the run $idle made no changes in steps with an \`undo\`, so there is nothing to undo.
   The changes were made by the run $id (done). To undo them: opshost resume $id --rollback" "$(head -n 2 "$TMPDIR/stderr" | sed '1s/^[0-9:]* //')"
   holds "it claims no rollback" test "$(grep -c 'Rolling it back' "$TMPDIR/stderr")" = 0
 done
 run resume "$id" --rollback
-exits 0 "that command works"
+exits 7 "that command works"
 serves "old new old"
 
 scenario "need('repaired') deploy('a')"
@@ -182,7 +185,7 @@ scenario "deploy('a') need('repaired') deploy('b')"
 sed -i '/params =/d' p.lua
 run run p.lua
 id=$(last_id)
-TEXT=newer run run p.lua
+TEXT=newer run run p.lua --if-locked beside
 later=$(last_id)
 touch repaired
 run resume "$id" --ignore-later-runs
@@ -213,7 +216,7 @@ holds "abandon names the handler" grep -qF 'The handler "a/reload" has not finis
 run run p.lua --hosts b
 says_nothing
 run run p.lua --hosts a
-exits 0 "the next run on that host"
+exits 7 "the next run on that host"
 said 'the handler "a/reload" is still due'
 run run p.lua --hosts a
 says_nothing

@@ -107,7 +107,7 @@ paste
 exits 2 "the undo is confirmed, but its function shows no effect"
 rm paused
 run resume last
-exits 0 "the undo is not ordered again"
+exits 7 "the undo is not ordered again"
 hide_ids
 says <<'SAYS'
 HH:MM:SS warning: the task "reload" was ordered but not confirmed. If somebody has begun it, undo it first: Reload again.

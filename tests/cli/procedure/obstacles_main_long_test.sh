@@ -28,7 +28,7 @@ exits 0 "a release that an earlier undo brings back"
 versions "1 1 1"
 deployed "" 'ctx:step("clear", { run = function() machine.run { "rm", "-r", "a/releases/1" } end })'
 run resume last --rollback
-exits 0 "a link that had no target"
+exits 7 "a link that had no target"
 same "the link" releases/1 "$(readlink a/current)"
 
 # A script's own step changes the file again, and its undo takes that back.
@@ -98,7 +98,7 @@ holds "the step that b needs stays" test -e schema
 mkdir b/releases/1
 echo 1 >b/releases/1/version
 run resume last --rollback
-exits 0 "the rollback after the release is back"
+exits 7 "the rollback after the release is back"
 versions "1 1 1"
 holds "the last step is undone" test ! -e schema
 

@@ -33,7 +33,7 @@ ran() {
 }
 restores_conf() {
   run resume last --rollback
-  exits 0 "$1"
+  exits "${2:-7}" "$1"
   same "the file" old "$(<host/conf)"
 }
 current() { same "the link" "$1" "$(readlink host/current)"; }
@@ -43,7 +43,7 @@ ran 'on:file("host/conf", "new\n") own("tune", "echo tuned >>host/conf", "sed -i
 restores_conf "the run's own later write is no foreign change"
 ran 'ctx:during("maintenance", { enter = function() sh "sed -i 1iclosed host/conf" end,
   leave = function() sh "sed -i /closed/d host/conf" end }, function() on:line("host/conf", "x=1") end)'
-restores_conf "a block that edits the file"
+restores_conf "a block that edits the file" 0
 
 ran 'own("copy", "cp host/conf host/saved", "cp host/saved host/conf") on:line("host/conf", "x=1")'
 echo foreign >host/conf

@@ -56,7 +56,7 @@ confs "old foreign old"
 said "cannot restore b/conf: it has changed since the step"
 : >log
 run resume last --rollback --obstacles restore
-exits 0 "the decision afterwards"
+exits 7 "the decision afterwards"
 confs "old old old"
 logged "restart-b"
 

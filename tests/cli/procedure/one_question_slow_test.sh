@@ -70,14 +70,14 @@ answers continue
 exits 2 "the printed rollback leaves a block without verify"
 rm fail-in
 answers retry
-exits 0 "its failed leave has only one question"
+exits 7 "its failed leave has only one question"
 logged "out in"
 
 echo "== at a terminal"
 switch='ctx:step("stop", { run = function() sh "stop" end, undo = function() sh "start" end })
 ctx:step("promote", { run = function() sh "promote" end })
 ctx:rolling({ "x", "y" }, {}, function(name) ctx:step("s", function() sh(name) end) end)'
-for way in "retry 0 x y" "skip 0 y" "skip-host 7 y" "rollback 0 start" "stop 5"; do
+for way in "retry 0 x y" "skip 0 y" "skip-host 7 y" "rollback 7 start" "stop 5"; do
   read -r word code rest <<<"$way"
   procedure_2 "$switch"
   fails_at x
@@ -104,7 +104,7 @@ exits 0 "the prompt returns to the question"
 procedure_2 "${switch/promote\" end/promote\" end, needs_no_undo = true}"
 fails_at x
 on_terminal resume last --rollback </dev/null
-exits 0 "a harmless step is no question"
+exits 7 "a harmless step is no question"
 
 procedure_2 'ctx:step("s", function() machine.run { "sh", "-c", "test -e second || ! touch second" } end)'
 on_terminal run p.lua --on-failure ask <<<retry

@@ -96,7 +96,7 @@ exits 5 "stop"
 run resume last --json --in-doubt=stop
 exits 5 "the report as JSON"
 hide_ids
-holds "with all of it" grep -q '^{"run":"RUN","state":"refused","error":{"code":"procedure.refused",.*"exit_code":5},"targets":\["a"\],"step":{"path":"file 2","at":".*","changes":\[{"call":"local.run(.*","subject":"this machine","state":"it ran and failed: local.exit"}\],"output":"oh no\\n"},"undone":\[\],"not_undone":\[\],"not_restored":\[\],"changes_remain":false,"old_content":\[\],"differences":\[\],"not_checked":\[\],"by_hand":\[\],"owed":\[\],"command":"opshost resume RUN","pending":\[\],"commands":\[{.*}\]}$' "$TMPDIR/stdout"
+holds "with all of it" grep -q '^{"run":"RUN","state":"refused","error":{"code":"procedure.refused",.*"exit_code":5},"targets":\["a"\],"step":{"path":"file 2","at":".*","changes":\[{"call":"local.run(.*","subject":"this machine","state":"it ran and failed: local.exit"}\],"output":"oh no\\n"},"undone":\[\],"left":\[\],"not_undone":\[\],"not_restored":\[\],"changes_remain":false,"old_content":\[\],"differences":\[\],"not_checked":\[\],"by_hand":\[\],"owed":\[\],"command":"opshost resume RUN","pending":\[\],"commands":\[{.*}\]}$' "$TMPDIR/stdout"
 run resume last --answer 'file 2=skip-rest'
 exits 0 "skip-rest"
 says_nothing
@@ -182,7 +182,7 @@ rm -f f1 f2 f3
 run run three_files.lua --target c --fail-at 3
 exits 2 "a run to take back"
 run resume --rollback last
-exits 0 "taken back"
+exits 7 "taken back"
 holds "all of it" test ! -e f1 -a ! -e f2
 run run three_files.lua --target c
 exits 0 "the host is free"
@@ -193,7 +193,7 @@ ctx:fail("so")'
 run run p.lua
 exits 2 "a run with a step that has no undo"
 run resume --rollback last
-exits 0 "what has an undo is taken back"
+exits 7 "what has an undo is taken back"
 holds "that is" test ! -e undone -a -d kept
 hide_ids
 says <<'SAYS'

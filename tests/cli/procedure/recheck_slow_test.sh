@@ -40,11 +40,11 @@ VALUE=right on_terminal resume last <<<yes
 exits 2 "a person accepts, and the handler fails again"
 rm b/fails
 VALUE=right run resume last --json
-exits 0 "an accepted value needs no second answer"
+exits 7 "an accepted value needs no second answer"
 says <<'END'
-HH:MM:SS warning: these steps keep the old content of edited inputs; a new run will update them:
-    a value of the script, of its settings or of its environment
-      a/conf
+opshost: these steps keep the old content of edited inputs; a new run will update them:
+  a value of the script, of its settings or of its environment
+    a/conf
 END
 json '[.old_content, .differences]' '[[{"path":"a/conf"}],[]]'
 serves "new right right"

@@ -205,7 +205,7 @@ procedure_2 "$prepare"
 rm -r made
 fails_at migrate
 asks "no longer reaches it"
-key=$(grep -oE '"path":"no answer.*' "$OPSHOST_STATE"/runs/*/journal* | grep -oE 'prepare \(not reached\)@[0-9]+')
+key=$(grep -oE '"path":"no answer.*' "$OPSHOST_STATE"/runs/*/journal* | grep -oE 'prepare \(not reached\)(@[0-9]+)?')
 run resume last --answer "$key=skip-rest"
 exits 0 "skip-rest by the question's own key"
 procedure_2 'if not machine.exists("work") then
@@ -223,7 +223,7 @@ rm -r made
 fails_at migrate
 asks "no longer reaches it"
 answers --rollback
-exits 0 "the offered rollback works"
+exits 7 "the offered rollback works"
 logged "first undo"
 procedure_2 "pcall(function() $prepare end) $rest"
 rm -r made && touch fail-migrate

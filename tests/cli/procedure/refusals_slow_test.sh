@@ -34,7 +34,7 @@ run resume last --rollback --skip-host a,b
 exits 2 "without both, the rollback begins"
 touch repaired
 run resume last --rollback --skip-host a,b --json
-exits 0 "and restores the third host"
+exits 7 "and restores the third host"
 holds "which runs again" test ! -e c/stopped
 same "what remains" '["rolled_back",[],["a/conf","a/restart","a/stop","b/conf","b/restart","b/stop","file shared/common"]]' \
   "$(jq -c '[.state, .pending, .not_undone]' "$TMPDIR/stdout")"

@@ -68,7 +68,7 @@ run resume last --answer 'make (reopened)@1=skip' --answer second=skip-rest
 exits 0 "taken as done"
 holds "its value is there" grep -qx db7 used
 run resume last --rollback
-exits 0 "rolled back"
+exits 7 "rolled back"
 log_is "made second unmade db7"
 
 # A step that read only is not asked about, nor does it run again.

@@ -92,6 +92,7 @@ procedure_2 'ctx:step("s", function()
   machine.run { "touch", temp .. "/dump" }; sh("load", { env = { FROM = temp } })
 end)'
 fails_at load
+rm -r "$(readlink state/runs/*/temp-*)"
 asks "its temporary file" --in-doubt retry
 
 procedure_2 'ctx:step("s", function() sh "a"; assert(sh("b", { accept = "any" }).exit_code == 0, "b failed"); sh "c" end)'
@@ -144,23 +145,17 @@ logged "a b"
 
 echo "== temporary files"
 for rest in 'sh("load", { env = { FROM = temp } })' 'sh "load"
-  machine.run { "cat", temp .. "/dump" }'; do
+  machine.run { "cat", temp .. "/dump" }' 'sh "load"
+  machine.delete(temp, { recursive = true })'; do
   procedure_2 'ctx:step("s", function()
   local temp = machine.temp()
   machine.run { "touch", temp .. "/dump" }; '"$rest"'
 end)'
   fails_at load
-  same "the report's first answer" =restart "$(grep -m 1 -oE "=(restart|retry)" "$TMPDIR/stderr")"
-  answers restart
-  exits 0 "the printed restart"
+  same "the report's first answer" =retry "$(grep -m 1 -oE "=(restart|retry)" "$TMPDIR/stderr")"
+  answers retry
+  exits 0 "the file is still there"
 done
-procedure_2 'ctx:step("s", function()
-  local temp = machine.temp()
-  machine.run { "touch", temp .. "/dump" }; sh "load"
-  machine.delete(temp, { recursive = true })
-end)'
-fails_at load
-same "a file that is no longer needed" =retry "$(grep -m 1 -oE "=(restart|retry)" "$TMPDIR/stderr")"
 
 echo "== only repeatable changes"
 for differs in 'machine.read_file("conf") ~= wanted' 'machine.read({ "cat", "conf" }).stdout ~= wanted'; do

@@ -18,7 +18,7 @@ said() { grep -qF -- "$1" "$TMPDIR/stderr"; }
 
 # Guards ----------------------------------------------------------------------------------------------------------------
 procedure "ctx:guard('open', function() return machine.exists('open') ~= nil, 'closed' end, function() $(step a) end, { in_rollback = true })
-  ctx:guard('forward only', function() return machine.exists('open') ~= nil end, function() $(step b) end) $FAILS"
+  ctx:guard('forward only', function() return machine.exists('open') ~= nil end, function() $(step b) end, { in_rollback = false }) $FAILS"
 touch open
 run run p.lua
 rm open
@@ -27,7 +27,7 @@ exits 5 "the plan of a rollback checks a guard with in_rollback"
 run resume last --rollback
 exits 5 "so does the rollback"
 holds "it names the guard" said 'the guard "open" does not allow local.write_file("a", "old")'
-holds "a guard without in_rollback is not checked" has b old
+holds "a guard with in_rollback = false is not checked" has b old
 holds "the guarded undo was not sent" has a new
 touch open
 run resume last
@@ -142,13 +142,13 @@ exits 5 "at a terminal the rollback of a run that succeeded asks"
 holds "with its name and age" grep -qE 'The run [0-9-]+ of .*p.lua succeeded .+ ago\.' "$TMPDIR/stdout"
 same "a no leaves the journal as it is" "$before" "$(find state -type f -exec sha256sum {} + | sort)"
 on_terminal resume last --rollback <<<y
-exits 0 "a yes"
+exits 7 "a yes"
 holds "undoes it" test "$(cat a c)" = oldold
 run run p.lua
 on_terminal resume last --rollback --yes </dev/null
-exits 0 "--yes asks nothing"
+exits 7 "--yes asks nothing"
 run run p.lua
 run resume last --rollback
-exits 0 "neither does a script"
+exits 7 "neither does a script"
 holds "but it is told which run that is" grep -qE '^The run [0-9-]+ of .*p.lua succeeded .+ ago\. .b. has no undo, .* Rolling it back\.$' "$TMPDIR/stderr"
 finish

@@ -146,7 +146,7 @@ exits 0 "the chosen run is resumed"
 shows "The list has no such run."
 logged "b"
 on_terminal resume <<<$'1\nrollback'
-exits 0 "an answer that starts another resume"
+exits 7 "an answer that starts another resume"
 same "the offers" 1 "$(times_shown "Resume which run? Type its number, or Enter for none: ")"
 logged "b undo-a"
 on_terminal resume --rollback <<<""
@@ -154,7 +154,7 @@ exits 5 "not even the only run is a default"
 holds "it is the one that is left" grep -qE '^  1  .* web1  ' "$TMPDIR/stdout"
 shows "opshost: no run was chosen; nothing was changed"
 on_terminal resume --rollback <<<1
-exits 0 "the chosen run is rolled back"
+exits 7 "the chosen run is rolled back"
 shows "Roll back which run? "
 logged "b undo-a undo-a"
 on_terminal resume --rollback </dev/null

@@ -150,7 +150,7 @@ same "so does the report" '["promote"]' "$(jq -c .not_undone "$TMPDIR/stdout")"
 service "${switch/irreversible =/undo = function() sh \"unpromote\" end, irreversible =}"
 run run p.lua
 run resume last --rollback
-exits 0 "an irreversible step with an undo is undone without a question"
+exits 7 "an irreversible step with an undo is undone without a question"
 mentions 'Undone, but irreversible:'
 mentions '  promote: b takes writes'
 run show last
@@ -483,7 +483,7 @@ service 'ctx:group("first", function() stopped({}, function() ctx:step("x", func
 stopped({ verify = function() return true end }, function() step "up" end)'
 fails_at up
 run resume last --rollback --yes
-exits 0 "a state that another block of the run holds is no foreign one"
+exits 7 "a state that another block of the run holds is no foreign one"
 
 service 'stopped({}, function() on:file("conf", "bad\n") end)'
 sed -i 's/sh "start"/machine.run { "grep", "-v", "bad", "conf" } &/' p.lua

@@ -34,14 +34,12 @@ prints "$corrected"
 same "the differences" "HH:MM:SS warning: the run takes these connection details from $PWD/new.ini:
   db1: port 21 -> 22
   db2: mysql_port 1 -> unset
-  db2: mysql_password unset -> \"env:DB\"
-HH:MM:SS warning: the run keeps its original values of these variables, which a new run will update: mysql_threads" \
-  "$(seen_stderr | sed -n 1,5p)"
+  db2: mysql_password unset -> \"env:DB\"" "$(seen_stderr | sed -n 1,4p)"
 rm old.ini fail.last
 run resume last
-exits 0 "the next resume keeps the correction"
+exits 7 "the next resume keeps the correction, and ends without the other variable"
 prints "$corrected"
-says_nothing
+says <<<"opshost: the run keeps its original values of these variables, which a new run will update: mysql_threads"
 sed -i s/=22/=23/ new.ini
 run resume last --rollback --edited --inventory new.ini
 exits 0 "a rollback takes a correction, too"

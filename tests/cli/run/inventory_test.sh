@@ -115,7 +115,8 @@ run_ids=(state/runs/*)
 run resume last --inventory site.ini --limit db7
 exits 5 "a resume on other hosts"
 says <<END
-opshost: the run ${run_ids[-1]##*/} began with --inventory $PWD/site.ini --limit '!db[2-9],@db' and keeps those hosts; omit --inventory and --limit, or begin a new run [procedure.refused]
+HH:MM:SS warning: the inventory $PWD/site.ini has changed since the run began; <*>
+opshost: the run began with --limit '!db[2-9],@db', which a resume can only widen, but db7 leaves out "db1". To leave out a host, give --skip-host [procedure.refused]
 The run ${run_ids[-1]##*/} is not finished. To continue: opshost resume ${run_ids[-1]##*/}
 END
 OPSHOST_INVENTORY=site.ini run resume last --limit db7

@@ -110,6 +110,13 @@ contacted 127.0.0.12
 procedure run '!web2' clean-up
 contacted 127.0.0.12
 
+procedure run web1 web2
+run resume last --limit web2
+exits 5 "a resume cannot narrow the limit"
+contacted ""
+run resume last --limit web1,web2
+contacted 127.0.0.12
+
 touch stop
 procedure run web1 lb1 --balancer lb1
 mv hosts.ini moved.ini

@@ -131,7 +131,7 @@ enters '!touch by-shell'
 enters 'abort()'
 ends
 run resume last --rollback
-exits 0 "a rollback after changes at the prompt"
+exits 7 "a rollback after changes at the prompt"
 same "it says that they remain" 'What was typed at the repair prompt is not rolled back; undo it by hand:
   local.mkdir("by-hand")
   !touch by-shell' "$(tail -n 4 "$TMPDIR/stderr" | head -n 3)"

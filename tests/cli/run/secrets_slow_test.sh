@@ -180,7 +180,7 @@ return procedure.define {
   run = function(ctx, p)
     local password = "hunter2hunter2"
     ctx:step("seen-canary", { run = function()
-      machine.write_file("step.txt", "begun")
+      machine.write_file(p.place .. ".begun", "")
       if p.place == "field" then ssh.connect { host = "h", known_hosts = "k", password = password } end
       if p.place == "list" then ssh.hosts { { host = "h", password = password } } end
       local options = { env = { API_TOKEN = 71364198.5 } }

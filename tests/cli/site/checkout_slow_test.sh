@@ -78,7 +78,7 @@ exits 0 "it ends in a third one"
 has server/trace "sent web1"
 has server/app.tar artifact
 run resume last --rollback
-exits 0 "and is rolled back there"
+exits 7 "and is rolled back there"
 same "the server" "repaired trace" "$(cd "$top/server" && echo *)"
 has server/trace "sent web1 withdrawn"
 
@@ -102,7 +102,7 @@ run resume last --rollback --checkout ../server
 exits 5 "--checkout with a wrong directory"
 said "has none of the files of the run"
 run resume last --rollback --checkout .
-exits 0 "--checkout accepts that"
+exits 7 "--checkout accepts that"
 said "It has left out the steps without an \`undo\`"
 has mine/ops/ready.txt mine
 has server/trace "sent withdrawn"

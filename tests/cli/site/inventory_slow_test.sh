@@ -36,7 +36,7 @@ printf '#!/bin/sh\necho example password\n' >program
 chmod +x program
 sed -i 's/$/\r/' inventory/group_vars/all/*
 ANSIBLE_VAULT_PASSWORD_FILE=program run resume last --inventory inventory --inventory more.ini
-exits 0 "a resume decrypts again"
+exits 7 "a resume decrypts again"
 same "the file" "s3cret-of-file s3cret-inline db?p=s3cret-of-file /own/logs" "$(cat conf)"
 same "secrets in the journal" "" "$(grep -r s3cret state)"
 

@@ -72,7 +72,7 @@ for is_in_effect in yes ""; do
     said 'the step "b": its `replace`'
     said 'has no undo, and its goal still holds'
   else
-    exits 0 "an operator has taken it back"
+    exits 7 "an operator has taken it back"
   fi
 done
 

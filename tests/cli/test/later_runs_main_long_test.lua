@@ -38,7 +38,7 @@ local function incident(site, own, later, rest)
   end
   local id = site:run(procedure("first", own .. GATE .. (rest or "")), { fails = "ssh.not_found" }).run
   site:host("web1").files["/repaired"] = ""
-  site:run(procedure("later", later))
+  site:run(procedure("later", later), { if_locked = "beside" })
   return id
 end
 
@@ -54,7 +54,7 @@ for _, case in ipairs {
   { FILE, 'at({ host = "web2" }):file("/srv/shop/conf", "2")', false, false },
   { FILE, 'at({ host = "web1.example.com" }):file("/srv/shop/conf", "2")', true, true },
   { FILE, 'at({ host = "web1", name = "other name" }):file("/srv/shop/conf", "2")', true, true },
-  { FILE, "step(" .. MIGRATE .. ")", false, true },
+  { FILE, "step(" .. MIGRATE .. ")", false, false },
   { FILE, RESTART:format("blog"), false, false },
   { 'on:directory "/srv/new"', 'on:file("/srv/new/notes", "")', true, true },
   { 'on:directory "/srv"' .. FILE, 'on:file("/srv/notes", "")', false, false },

@@ -56,8 +56,7 @@ end)
 t.test("an earlier run is rolled back only with ignore_later_runs", function(site)
   local contents = two_hosts(site)
   local first = site:run(deploys).run
-  site:host("web1"):on("run", { "note" }, {})
-  site:run(write 'ctx:step("note", { run = function() host:run { "note" } end })')
+  site:run(write 'ctx:step("note", { run = function() host:write_file("/etc/motd", "new") end })')
   site:rollback { run = first, fails = "procedure.refused" }
   site:rollback { run = first, ignore_later_runs = true }
   t.equal(contents(), { "old", "old" })

@@ -49,6 +49,15 @@ t.test("a release that was started before the resume stays", function(site)
   host:once("run", t.like "absent /srv/releases/a", t.error "ssh.unreachable")
   site:run(PRUNE, { fails = "ssh.unreachable" })
   host.links["/srv/current"] = "releases/b"
+  site:resume()
+  t.equal(left(), "be")
+end)
+
+t.test("so does one that was started after the first removal", function(site)
+  local host, left = web1(site, { ["/srv/current"] = "releases/e" })
+  host:once("run", t.like "absent /srv/releases/b", t.error "ssh.unreachable")
+  site:run(PRUNE, { fails = "ssh.unreachable" })
+  host.links["/srv/current"] = "releases/b"
   site:resume { fails = "procedure.guard" }
   t.equal(left(), "bcde")
 end)

@@ -93,9 +93,8 @@ t.test("a late repair does not fence a server that has come back as the primary"
   local model = at_the_question(site)
   model.db3.is_down, model.db3.source, model.db3.writable = false, nil, true
   model.db3.executed, model.db3.received, model.db2.source = 11, 11, "db3"
-  local run = site:resume { yes = true, fails = "procedure.require" }
-  says(run, "db3 answers again, so it is not fenced")
-  t.equal({ run.changes, model.writers() }, { {}, { "db3" } })
+  says(site:resume { yes = true, fails = "procedure.found" }, "mysql_ha.rejoin --target db1")
+  t.equal({ model.db3.is_down, model.writers() }, { false, { "db3" } })
 end)
 
 t.test("a late repair does not attach a server that has become the primary", function(site)
@@ -104,6 +103,6 @@ t.test("a late repair does not attach a server that has become the primary", fun
   model.db3.receives, model.db3.io_error = false, { errno = 1045, message = "Access denied" }
   site:run({ "mysql_ha.repair" }, options "answer.needed")
   model.db3.source, model.db3.writable, model.db1.source, model.db2.source = nil, true, "db3", "db3"
-  says(site:resume { yes = true, fails = "procedure.guard" }, "the primary is db3 now")
-  t.equal(model.writers(), { "db3" })
+  site:resume { yes = true }
+  t.equal({ model.writers(), model.db3.source }, { { "db3" } })
 end)

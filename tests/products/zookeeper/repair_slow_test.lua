@@ -118,7 +118,7 @@ t.test("a quorum that returns after the comparison is not stopped, also with --a
   site:run({ "zookeeper.restore", from = "/backup", accept_loss = true },
     { inventory = SITE.inventory, fails = "answer.needed" })
   for i = 2, 3 do state[i].host.services.zookeeper, state[i].was_running = "running", true end
-  contains(site:resume({ yes = true, fails = "procedure.guard" }).error.message, "has a quorum, led by zk1")
+  contains(site:resume({ yes = true, fails = "procedure.refused" }).error.message, "has a quorum, led by zk1")
   t.equal(state.stops, {})
 end)
 
@@ -139,8 +139,9 @@ for zxid, is_replaced in pairs { ["0x200000000"] = true, ["0x200000001"] = false
     for i = 1, 3 do
       state[i].host.services.zookeeper, state[i].was_running, state[i].zxid = "running", true, "0x100000004"
     end
+    for i = 1, 3 do state[i].host:once("run", t.like "stop", t.error "ssh.exit") end
     site:run({ "zookeeper.restore", from = "/backup", accept_loss = true },
-      { inventory = SITE.inventory, fails = "answer.needed" })
+      { inventory = SITE.inventory, yes = true, fails = "ssh.exit" })
     state[1].stop()
     state[2].zxid, state[3].zxid = zxid, zxid
     function state.on_start() state[2].zxid, state[3].zxid = state[1].zxid, state[1].zxid end

@@ -57,6 +57,6 @@ exits 2 "a machine that refuses to reboot"
 on node2 'rm /usr/local/sbin/reboot'
 cordoned ""
 long resume --rollback last
-exits 0 "rolled back"
+exits 7 "rolled back"
 cordoned ""
 finish

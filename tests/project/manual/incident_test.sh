@@ -29,5 +29,5 @@ END
 }
 difference=$(first_difference)
 same "output that differs" "" "$difference"
-same "exit codes other than 0: the failure, the crash, the question and the refused undo" "2 137 3 2" "${codes[*]}"
+same "exit codes other than 0: the failure, the crash, the question, the refused undo and what stays" "2 137 3 2 7" "${codes[*]}"
 finish

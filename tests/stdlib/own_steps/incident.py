@@ -100,11 +100,11 @@ class Operator:
         words = shlex.split(lines[0])
         if "(reopened)@" in words[-1]:
             return printed["skip"]  # No clean-up of these procedures takes an unrepeatable change back.
-        if "(outdated)@" in words[-1]:
+        if "(outdated)" in words[-1]:
             if self.incident.meanwhile == "corrected-path":
                 self.printed -= 1
             return printed["keep"]  # Nothing changes the source of a finished step on these hosts.
-        if re.search(r"@\d+=", words[-1]):
+        if re.search(r"(@\d+|\))=", words[-1]):
             return None if result.unreachable else printed[self.answer_doubt(set(printed))]
         if self.do_task(result):
             self.printed -= 1

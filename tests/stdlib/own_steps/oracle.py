@@ -181,7 +181,9 @@ class Oracle:
             check(self.values["password"] not in result.text + str(result.report), "value", "the password is printed")
         if result.code == 3 and re.search(r"--in-doubt|cannot continue|\((reopened|reverted)\)@", result.text):
             check(self.failed or self.left or result.unreachable, "question", "no command has failed")
-        if result.code != 0:
+        # Exit code 7 is also the end of a rollback that leaves a step without an undo.
+        has_left_steps = result.code == 7 and self.procedure.remains and result.report.get("state") == "rolled_back"
+        if result.code != 0 and not (has_left_steps and not self.event and not self.has_skipped):
             return
         if self.line.startswith("abandon"):
             for host in self.out:

@@ -16,6 +16,7 @@ for _, case in ipairs {
   { 7002140, "a handler follows the undos of a host that is skipped again" },
   { 5248839, "a clean-up that was registered behind a point of no return passes it" },
   { 11028682, "the printed answer passes a point of no return without a skipped host" },
+  { 15613795, "a later run on a finished host does not stop the undos of a skipped one" },
   { 20270638, "a clean-up is the only change behind a point of no return" },
 } do
   t.test(case[2], function() t.equal(play(generate.case(case[1]), {}), nil) end)

@@ -313,7 +313,9 @@ local function take_on(w, words, state, script, again)
       again = nil
     end
     local result = w.last
-    if result.exit_code == 0 then return nil end
+    -- A manual task of these procedures has no undo.
+    local leaves_task = result.exit_code == 7 and result.stderr:find("is rolled back, except for manual steps")
+    if result.exit_code == 0 or leaves_task then return nil end
     if result.signal == "SIGKILL" then w:wait_for_the_rest() end
     local is_asked = result.exit_code == 3 and add_answers(w, answers)
     if not is_asked then answers = {} end

@@ -7,9 +7,10 @@ function questions.printed_in(text)
   local list, by_key = {}, {}
   for at in text:gmatch("%-%-answer ()") do
     local key, word = text:match("^'([^'\n]+@%x+)=([%l-]+)'", at)
+    if not key then key, word = text:match("^'([^'\n]+%))=([%l-]+)'", at) end
     if not key then key, word = text:match("^(%S+@%x+)=([%l-]+)", at) end
     if key and not by_key[key] then
-      local path, kind = key:match("^(.*) %(([^()]*)%)@%x+$")
+      local path, kind = key:match("^(.*) %(([^()]*)%)@?%x*$")
       by_key[key] = { key = key, path = path or key:match("^(.*)@"), kind = kind or "doubt", words = {} }
       list[#list + 1] = by_key[key]
     end

@@ -308,7 +308,7 @@ def rebuilt_artifact(site):
     (site.checkout("ann") / "build").write_text("42")
     question = expect(site.run("ann", "resume", "last"), 3, "/build\n", "web1/out of the pool/install")
     assert site.releases() == [41, 1, 1]
-    expect(site.run("ann", *question.command_with("--edited")), 0, "keep the old content")
+    expect(site.run("ann", *question.command_with("--edited")), 7, "keep the old content")
 
 
 def script(site, body, fields=""):
@@ -464,7 +464,7 @@ def an_automatic_rollback_spares_a_later_run(site):
       end)""", 'on_failure = "rollback",')
     result = site.run("ann", "run", "one.lua")
     assert not (site.folder / "undone").exists() and site.last_run("bob") in result.text, result.text
-    expect(site.run("ann", *result.command_with("--rollback --ignore-later-runs")), 0)
+    expect(site.run("ann", *result.command_with("--rollback --ignore-later-runs")), 7)
     (site.folder / "undone").unlink()
 
 

@@ -312,8 +312,8 @@ class Receiver {
     const auto value = parse_json(request.text).value_or(Value());
     Record wanted;
     if (const auto* fields = value.get_if<ValueMap>()) wanted.fields = *fields;
-    const auto beside = wanted.texts("beside");
-    for (const auto& target : wanted.texts("targets")) targets_.take(target, run_.id, beside);
+    const Sharers sharers{.beside = wanted.texts("beside"), .passed = wanted.texts("passed")};
+    for (const auto& target : wanted.texts("targets")) targets_.take(target, run_.id, sharers);
     targets_.sync();
     return true;
   }

@@ -25,10 +25,11 @@ constexpr const char* kJournalName = "journal.jsonl";
   throw Error("journal.copy_lost", "cannot read " + path + " for the copy of the journal: " + why);
 }
 
-void request_locks(CopyLink& link, const std::vector<std::string>& targets, const std::vector<std::string>& beside) {
+void request_locks(CopyLink& link, const std::vector<std::string>& targets, const Sharers& sharers) {
   if (targets.empty()) return;
-  link.request("lock", json_text(to_exact_form(ValueMap{{"targets", ValueList(targets.begin(), targets.end())},
-                                                        {"beside", ValueList(beside.begin(), beside.end())}})));
+  link.request("lock", json_text(to_exact_form(ValueMap{{"targets", ValueList(std::from_range, targets)},
+                                                        {"beside", ValueList(std::from_range, sharers.beside)},
+                                                        {"passed", ValueList(std::from_range, sharers.passed)}})));
 }
 
 }  // namespace
@@ -122,7 +123,7 @@ void CopySender::connect(Expect expect) {
   auto link = std::make_unique<CopyLink>(copy_machine_named(target_));
   open_run(*link, expect);
   try {
-    request_locks(*link, locked_, beside_);
+    request_locks(*link, locked_, sharers_);
   } catch (const Error& error) {
     if (error.code() == "journal.copy_lost") throw;
     link->fail("was disconnected, and has lost a lock: " + error.message());
@@ -213,15 +214,16 @@ std::optional<Error> CopySender::catch_up(std::uint64_t size) {
 // Nothing waits for this. If a failure lasts, the next record meets it too, and reports it.
 void CopySender::keep_alive() { (void)catch_up(0); }
 
-void CopySender::lock(const std::vector<std::string>& targets, const std::vector<std::string>& beside) {
+void CopySender::lock(const std::vector<std::string>& targets, const Sharers& sharers) {
   if (!may_connect_ || targets.empty()) return;
   const auto failure = attempt([&] {
     const std::set<std::string> known(locked_.begin(), locked_.end());
     auto wanted = targets;
     std::erase_if(wanted, [&known](const std::string& target) { return known.contains(target); });
-    request_locks(*link_, wanted, beside);
+    request_locks(*link_, wanted, sharers);
     locked_.insert(locked_.end(), wanted.begin(), wanted.end());
-    beside_.insert(beside_.end(), beside.begin(), beside.end());
+    sharers_.beside.append_range(sharers.beside);
+    sharers_.passed.append_range(sharers.passed);
   });
   if (failure) throw Error(*failure);
 }

@@ -29,6 +29,7 @@
 #include "host/runtime/base/error.hpp"
 #include "host/runtime/journal/copy/link.hpp"
 #include "host/runtime/journal/store/run_store.hpp"
+#include "host/runtime/journal/store/target_lock.hpp"
 
 namespace opshost::journal {
 
@@ -63,7 +64,7 @@ class CopySender {
   std::optional<Error> catch_up(std::uint64_t size);
 
   /// Takes the locks of the targets there, too, and again after each new connection. Throws as TargetLocks::take does.
-  void lock(const std::vector<std::string>& targets, const std::vector<std::string>& beside);
+  void lock(const std::vector<std::string>& targets, const Sharers& sharers);
   /// Lets other runs take the targets, as far as the journal allows that.
   void unlock();
   /// Calls `use` with the link, for a request about other runs. Throws Error.
@@ -96,7 +97,7 @@ class CopySender {
   std::atomic<std::chrono::steady_clock::time_point> next_report_{};
   std::map<std::string, std::string> private_files_;  ///< as the copy has them, by name
   std::vector<std::string> locked_;
-  std::vector<std::string> beside_;
+  Sharers sharers_;
   bool is_optional_ = false;
   std::optional<Error> left_;
   std::mutex mutex_;

@@ -1,6 +1,7 @@
 #include "host/runtime/journal/store/private_files.hpp"
 
 #include <sys/stat.h>
+#include <unistd.h>
 
 #include <filesystem>
 
@@ -18,8 +19,28 @@ Sharing state_sharing() {
   return has_consent ? Sharing::variables : Sharing::runs;
 }
 
+std::vector<std::string> take_temp_paths(const std::string& prefix) {
+  namespace fs = std::filesystem;
+  const auto is_own = [](const fs::path& path) {
+    struct stat found{};
+    return ::lstat(path.c_str(), &found) == 0 && found.st_uid == ::geteuid();
+  };
+  std::vector<std::string> paths;
+  std::error_code failure;
+  for (fs::directory_iterator entry(fs::path(prefix).parent_path(), failure), end; !failure && entry != end;
+       entry.increment(failure)) {
+    // Another member of a shared state directory must not choose what this user deletes.
+    if (!entry->path().string().starts_with(prefix) || !is_own(entry->path())) continue;
+    std::error_code ignored;
+    if (const auto path = fs::read_symlink(entry->path(), ignored); is_own(path)) paths.push_back(path.string());
+    fs::remove(entry->path(), ignored);
+  }
+  return paths;
+}
+
 void delete_private_files(const RunFolder& folder) {
   std::error_code failure;
+  for (const auto& path : take_temp_paths(folder.path + "/temp-")) std::filesystem::remove_all(path, failure);
   for (std::filesystem::directory_iterator entry(folder.path, failure), end; !failure && entry != end;
        entry.increment(failure)) {
     const auto name = entry->path().filename().string();

@@ -40,9 +40,12 @@ std::string file_name(const std::string& target) {
 
 std::string path_of(const std::string& target) { return state_folder() + "/targets/" + file_name(target); }
 
-Descriptor open_target(const std::string& target) {
+/// The ending of a second lock file, for an urgent run that passes a live one. No target's file has a "+".
+constexpr const char* kPassing = "+urgent";
+
+Descriptor open_target(const std::string& target, const std::string& ending = {}) {
   make_private_folder(state_folder() + "/targets");
-  const auto path = path_of(target);
+  const auto path = path_of(target) + ending;
   Descriptor file(open_state_file(path, O_RDWR));
   if (!file) {
     throw Error("journal.not_writable", "the lock of " + target + " in " + path + " cannot be opened (" +
@@ -117,6 +120,12 @@ int sync_files(std::span<const Descriptor> files) {
       .with(ValueMap{{"internal", ValueMap{{"run", id}, {"summary", summary}}}});
 }
 
+[[noreturn]] void throw_busy(const std::string& target, const std::string& holder) {
+  throw Error("procedure.target_busy", target + " is in use by the run " + holder + "; wait until it has ended (`" +
+                                           program_for_runs() + " show " + holder + "` shows it)")
+      .on(target);
+}
+
 /// Empty for a deleted run, which holds no lock.
 History history_of_holder(const std::string& holder) {
   const auto run = run_with_id(holder);
@@ -141,7 +150,13 @@ ValueList lock_holders(const std::vector<std::string>& targets, const std::strin
     for (const auto& holder : holders) {
       if (holder == id) continue;
       if (!histories.contains(holder)) histories.emplace(holder, history_of_holder(holder));
-      if (keeps_lock(histories.at(holder), target))
+      const auto& history = histories.at(holder);
+      const auto is_at_work = [&] {
+        const auto folder =
+            history.start() != nullptr && history.result() == nullptr ? run_with_id(holder) : std::nullopt;
+        return folder && !lock_run(*folder);
+      };
+      if (keeps_lock(history, target) || is_at_work())
         found.emplace_back(
             ValueMap{{"run", holder}, {"target", target}, {"is_shared", std::ranges::contains(holders, id)}});
     }
@@ -149,30 +164,53 @@ ValueList lock_holders(const std::vector<std::string>& targets, const std::strin
   return found;
 }
 
-bool TargetLocks::take(const std::string& target, const std::string& id, const std::vector<std::string>& beside) {
+bool TargetLocks::take(const std::string& target, const std::string& id, const Sharers& sharers) {
   if (targets_.contains(target)) return false;
   auto file = open_target(target);
-  if (!take_lock(file, path_of(target))) {
-    const auto holders = holders_of(file);
-    const auto holder = holders.empty() ? std::string() : holders.front();
-    throw Error("procedure.target_busy", target + " is in use by the run " + holder + "; wait until it has ended (`" +
-                                             program_for_runs() + " show " + holder + "` shows it)")
-        .on(target);
-  }
+  const bool is_free = take_lock(file, path_of(target));
   const auto holders = holders_of(file);
-  std::vector<std::string> kept{id};
+  // The first holder has the flock, so a run that passes it comes last.
+  const auto first = holders.empty() ? std::string() : holders.front();
+  if (!is_free && !std::ranges::contains(sharers.passed, first)) throw_busy(target, first);
+  const auto passing_path = path_of(target) + kPassing;
+  auto passing = !is_free || ::access(passing_path.c_str(), F_OK) == 0 ? open_target(target, kPassing) : Descriptor();
+  if (passing && !take_lock(passing, passing_path)) throw_busy(target, holders.empty() ? first : holders.back());
+  std::vector<std::string> kept;
   for (const auto& holder : holders) {
-    if (std::ranges::contains(kept, holder)) continue;
-    const auto history = history_of_holder(holder);
-    if (!keeps_lock(history, target)) continue;
-    const bool may_share = std::ranges::contains(holders, id) || std::ranges::contains(beside, holder);
-    if (!may_share || excludes_run(history, id)) throw_unfinished(target, holder, history);
+    if (holder == id || std::ranges::contains(kept, holder)) continue;
+    if (!std::ranges::contains(sharers.passed, holder)) {
+      const auto history = history_of_holder(holder);
+      if (!keeps_lock(history, target)) continue;
+      const bool may_share = std::ranges::contains(holders, id) || std::ranges::contains(sharers.beside, holder);
+      if (!may_share || excludes_run(history, id)) throw_unfinished(target, holder, history);
+    }
     kept.push_back(holder);
   }
+  kept.insert(is_free ? kept.begin() : kept.end(), id);
   if (kept != holders) set_holders(file, kept);
+  id_ = id;
   targets_.insert(target);
   files_.push_back(std::move(file));
+  if (!is_free) passing_.push_back(std::move(passing));
   return true;
+}
+
+// One byte of one empty file for each subject: a run with thousands of them needs one descriptor, and no sync.
+bool TargetLocks::take_subject(const std::string& subject, const std::vector<std::string>& above) {
+  if (!subjects_) subjects_ = open_target("", "+subjects");
+  const auto lock = [this](const std::string& name, short type) {
+    constexpr std::size_t kDigits = 15;
+    struct flock range{};
+    range.l_type = type;
+    range.l_whence = SEEK_SET;
+    range.l_start = std::stoll(sha256_hex(name).substr(0, kDigits), nullptr, 16);
+    range.l_len = 1;
+    if (::fcntl(subjects_.get(), F_OFD_SETLK, &range) == 0) return true;
+    if (errno != EAGAIN && errno != EACCES) throw_not_written(errno);
+    return false;
+  };
+  return std::ranges::all_of(above, [&](const std::string& name) { return lock(name, F_RDLCK); }) &&
+         lock(subject, F_WRLCK);
 }
 
 void TargetLocks::sync() {
@@ -184,12 +222,10 @@ void TargetLocks::sync() {
 void TargetLocks::give_back() {
   for (const auto& file : files_) {
     auto holders = holders_of(file);
-    if (!holders.empty()) holders.erase(holders.begin());
+    std::erase(holders, id_);
     set_holders(file, holders);
   }
-  files_.clear();
-  targets_.clear();
-  synced_ = 0;
+  *this = {};
 }
 
 void release_targets(const std::vector<std::string>& targets, const std::string& id) {

@@ -178,6 +178,7 @@ std::optional<Fields> answer(const std::string& path, const std::optional<std::s
   if (answer == nullptr) return std::nullopt;
   return Fields{{"value", whole(answer->value, context)},
                 {"record", answer->record},
+                {"text", answer->text},
                 {"acted_upon", history_of(context).acted_upon(path, scope)}};
 }
 
@@ -186,6 +187,8 @@ std::optional<std::string> cleanup_state(const std::string& path, const Context*
   const auto found = cleanups.find(path);
   return found == cleanups.end() ? std::nullopt : std::optional(found->second.state);
 }
+
+bool has_own_change(const Context* context) { return history_of(context).has_own_change(); }
 
 bool group_ended(const std::string& path, const Context* context) { return history_of(context).group_ended(path); }
 
@@ -256,6 +259,8 @@ void declare_history_natives(Module& natives) {
                   "The record of a try or require, or of a fact or mark with this owner");
   natives.observe("answer", answer, {{"path"}, {"scope"}}, "The recorded answer of a person");
   natives.observe("cleanup_state", cleanup_state, {{"path"}}, "registered, failed or ran; nil: not registered");
+  natives.observe("has_own_change", has_own_change, {},
+                  "False if only clean-ups and `begin` hooks have changed anything");
   natives.observe("group_ended", group_ended, {{"path"}}, "True if the group has ended");
   natives.observe("unvisited", unvisited, {{"path"}}, "Finished steps of the group that this process did not reach");
   natives.observe("reopened_within", reopened_within, {{"path"}}, "Steps of the group that a clean-up may have undone");

@@ -1,4 +1,6 @@
 // The start, targets and parameters of a procedure's run, for procedures in stdlib.
+#include <sys/stat.h>
+
 #include <algorithm>
 #include <ctime>
 #include <filesystem>
@@ -47,15 +49,21 @@ void begin_copy(journal::RunJournal& run, const std::string& target, bool needs_
   }
 }
 
+journal::Sharers sharers_of(const Any& table) {
+  journal::Record lists;
+  if (const auto* fields = table.get_if<ValueMap>()) lists.fields = *fields;
+  return {.beside = lists.texts("beside"), .passed = lists.texts("passed")};
+}
+
 /// Locks the targets, and connects the copy of a new run's journal. If a new run cannot have both, removes its folder.
 void take_targets(journal::RunJournal& run, const std::vector<std::string>& targets, bool is_new,
-                  const std::optional<std::string>& copy, bool needs_copy, const std::vector<std::string>& beside) {
+                  const std::optional<std::string>& copy, bool needs_copy, const journal::Sharers& sharers) {
   try {
-    for (const auto& target : targets) run.locks().take(target, run.folder().id, beside);
+    for (const auto& target : targets) run.locks().take(target, run.folder().id, sharers);
     run.locks().sync();
     if (is_new && copy) begin_copy(run, *copy, needs_copy);
     if (run.copy() != nullptr && !needs_copy) run.copy()->make_optional();
-    if (run.copy() != nullptr) run.copy()->lock(targets, beside);
+    if (run.copy() != nullptr) run.copy()->lock(targets, sharers);
   } catch (const Error&) {
     std::error_code ignored;
     if (is_new) {
@@ -85,7 +93,7 @@ void keep_plan(journal::RunJournal& run, ValueMap& fields, const gate::SignedPla
 }
 
 void begin_run(const RawValue& about, const std::vector<std::string>& targets, const RawValue& params,
-               const RawValue& hosts, const std::optional<std::string>& copy, const std::vector<std::string>& beside) {
+               const RawValue& hosts, const std::optional<std::string>& copy, const Any& sharers) {
   auto& context = context_of(about.state);
   auto& vm = Vm::of(about.state);
   // A shard has its journal before it begins.
@@ -104,7 +112,7 @@ void begin_run(const RawValue& about, const std::vector<std::string>& targets, c
   auto run = is_new ? journal::RunJournal::create(context.scheduler->io())
                     : std::static_pointer_cast<journal::RunJournal>(context.gate->journal);
   const bool needs_copy = journal::field_in(fields, "copy_is_optional") == nullptr;
-  take_targets(*run, targets, is_new, copy, needs_copy, beside);
+  take_targets(*run, targets, is_new, copy, needs_copy, sharers_of(sharers));
   if (auto* observer = run_observer(about.state)) observer->follow(*run);
   keep_field(*run, fields, "params", params);
   keep_field(*run, fields, "hosts", hosts);
@@ -123,14 +131,14 @@ void close_locks(const Context* context) {
   if (auto* copy = run_of(context).copy()) copy->unlock();
 }
 
-void lock_targets(const std::vector<std::string>& names, const std::vector<std::string>& beside,
-                  const Context* context) {
+void lock_targets(const std::vector<std::string>& names, const Any& others, const Context* context) {
   if (names.empty() || run_of(context).is_dry()) return;
+  const auto sharers = sharers_of(others);
   auto& run = run_of(context);
-  if (auto* copy = run.copy()) copy->lock(names, beside);
+  if (auto* copy = run.copy()) copy->lock(names, sharers);
   try {
     for (const auto& name : names) {
-      if (run.locks().take(name, run.folder().id, beside))
+      if (run.locks().take(name, run.folder().id, sharers))
         run.append("target", {{"name", journal::to_journal_form(name)}});
     }
   } catch (const Error&) {
@@ -138,6 +146,17 @@ void lock_targets(const std::vector<std::string>& names, const std::vector<std::
     throw;
   }
   run.locks().sync();
+}
+
+bool lock_subject(const std::string& subject, const std::vector<std::string>& above, const Context* context) {
+  return run_of(context).locks().take_subject(subject, above);
+}
+
+std::string stamp_of(const std::string& path) {
+  struct stat found{};
+  if (::stat(path.c_str(), &found) != 0) return {};
+  return std::to_string(found.st_size) + " " + std::to_string(found.st_nlink) + " " +
+         std::to_string(found.st_mtim.tv_sec) + "." + std::to_string(found.st_mtim.tv_nsec);
 }
 
 Value other_holders(const std::vector<std::string>& names, const Context* context) {
@@ -286,14 +305,16 @@ std::vector<journal::FileHash> files_of(const Vm& vm) {
 }
 
 void declare_run_natives(Module& natives) {
-  natives.observe("begin_run", begin_run, {{"about"}, {"targets"}, {"params"}, {"hosts"}, {"copy"}, {"beside"}},
+  natives.observe("begin_run", begin_run, {{"about"}, {"targets"}, {"params"}, {"hosts"}, {"copy"}, {"sharers"}},
                   "Begin or resume the run and lock its targets; `params` and `hosts` are kept for a resume");
   natives.observe("run_folder", run_folder, {}, "{id, path, nonce} of the current run; not in a plan");
   natives.observe("pause_request", pause_request, {}, "Who has asked the current run to pause, or nil");
   natives.observe("request_pause", request_pause, {{"folder"}, {"person"}}, "Ask the run in that folder to pause");
   natives.observe("detach_run", detach_run, {{"any"}}, "Changes bypass the journal and the saved plan from now on");
   natives.observe("attach_run", attach_run, {{"detached"}}, "End that; takes the result of detach_run");
-  natives.observe("lock_targets", lock_targets, {{"names"}, {"beside"}}, "Lock further targets");
+  natives.observe("lock_targets", lock_targets, {{"names"}, {"sharers"}}, "Lock further targets");
+  natives.observe("lock_subject", lock_subject, {{"subject"}, {"above"}}, "False: another process has locked it");
+  natives.observe("stamp_of", stamp_of, {{"path"}}, "A text that changes when a journal or a folder of runs grows");
   natives.observe("close_locks", close_locks, {}, "Let another process take the targets beside this run");
   natives.observe("lock_holders", other_holders, {{"names"}}, "{run, target, is_shared} for the locks of other runs");
   natives.observe("mark_procedure", mark_procedure, {{"table"}}, "Make the table what a procedure's file returns");

@@ -82,7 +82,7 @@ local function stop(project, services, body, confirm)
     send_stop()
   end
   ctx:handler("stopped", { run = nothing, running = any_runs, stop = stop_again }, function()
-    ctx:guard("stopped: " .. names, function() return not any_runs() end, body)
+    ctx:guard("stopped: " .. names, function() return not any_runs() end, body, { in_rollback = false })
   end)
 end
 

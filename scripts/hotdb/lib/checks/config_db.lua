@@ -148,7 +148,8 @@ end
 
 --- Calls `body`, which starts nodes or moves the service between them: they need config databases that are level.
 function M.while_level(ctx, target, body)
-  return ctx:guard("the config databases are level", function() return target.db:becomes_level() end, body)
+  return ctx:guard("the config databases are level", function() return target.db:becomes_level() end, body,
+    { in_rollback = false })
 end
 
 --- Reads a file again, which may have been edited after its failure.

@@ -60,7 +60,8 @@ function activate.around(ctx, job, group, replay)
   local files = { target = target, directory = spare.directory, work = spare.work, outer_logs = spare.outer_logs }
   ---@param body function
   local function while_idle(body)
-    ctx:guard(target.name .. " serves nobody", function() return spares.is_idle(group, target) end, body)
+    ctx:guard(target.name .. " serves nobody", function() return spares.is_idle(group, target) end, body,
+      { in_rollback = false })
   end
   while_idle(function()
     ctx:step("stop", {

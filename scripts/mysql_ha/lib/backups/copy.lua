@@ -231,7 +231,7 @@ function copy.take(ctx, job)
   if backup.method == "clone" and not ctx:fact("clone plugin", has_clone) then
     member.as_administrator(ctx, server, "plugin", function()
       ctx:step("install", { title = "install the clone plugin on " .. server.name,
-        trust_done = true,
+        trust_done = true, needs_no_undo = true,
         done = has_clone,
         run = function() server.db:execute("INSTALL PLUGIN clone SONAME 'mysql_clone.so'") end })
     end)

@@ -1,7 +1,16 @@
--- The runs that lock a server of the group. While there is one, a failover is refused.
+-- The runs that lock a server of the group against a failover.
 local list, procedure = require "ops.list", require "ops.procedure"
 
 local unfinished = {}
+
+--- For the failover and `repair`. They pass every other run, except those that change roles or restart servers.
+---@type ops.procedure.Urgency
+unfinished.URGENT = { except = list.map({ "failover", "prepare", "rebuild", "recover", "rejoin", "repair", "restart",
+  "start", "switchover", "upgrade" }, function(name) return "mysql_ha." .. name end) }
+
+---@param group mysql_ha.Group
+---@return ops.procedure.UnfinishedRun[]
+function unfinished.runs(group) return procedure.unfinished(group.names, unfinished.URGENT) end
 
 ---@param run ops.procedure.UnfinishedRun
 ---@return boolean
@@ -27,6 +36,6 @@ end
 
 ---@param group mysql_ha.Group
 ---@return mysql_ha.Finding[]
-function unfinished.findings(group) return list.map(procedure.unfinished(group.names), unfinished.finding) end
+function unfinished.findings(group) return list.map(unfinished.runs(group), unfinished.finding) end
 
 return unfinished

@@ -26,7 +26,7 @@ function Job:with_these_roles(body)
   self.ctx:guard(self.primary.name .. " is still the primary", function()
     if self.primary:is_writable() then return true, "it is writable" end
     return false, promotion.way_out(self.group, "it is read-only")
-  end, body)
+  end, body, { in_rollback = false })
 end
 
 --- Calls fn(server) for each name, in a group of steps.

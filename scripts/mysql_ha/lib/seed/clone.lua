@@ -42,6 +42,7 @@ local function install_plugin(ctx, server)
   member.as_administrator(ctx, server, "plugin on " .. server.name, function()
     ctx:step("install", {
       title = "install the clone plugin on " .. server.name, trust_done = true, done = is_installed,
+      needs_no_undo = true,
       run = function() server.db:execute("INSTALL PLUGIN clone SONAME 'mysql_clone.so'") end,
     })
   end)

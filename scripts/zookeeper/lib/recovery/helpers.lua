@@ -81,7 +81,7 @@ function helpers.replace_idle(ctx, job, quorum, kept, most)
         end, function()
           ctx:step("stop " .. member.name .. " again", { repeatable = true, impact = "none",
             run = function() member:stop() end })
-        end)
+        end, { in_rollback = false })
         ctx:found(("%s has not joined. See `%s`"):format(member.name, job.group:command("status")), idle[member.name])
       end
     end

@@ -233,7 +233,7 @@ function changes.overwrite(job, wanted, save_to)
     return assert(found)
   end
   job.ctx:step("save", { sensitive = true, repeatable = true, title = "save the present values to " .. save_to,
-    trust_done = true,
+    trust_done = true, needs_no_undo = true,
     done = function() return machine.exists(save_to) ~= nil end,
     run = function() machine.write_file(save_to, file.text(present()), { mode = "0600" }) end })
   job.ctx:step("overwrite", { repeatable = true, sensitive = true,

@@ -70,7 +70,7 @@ local calls = {}
 ---@field recorder procedure.Recorder?  this and the following fields belong to engine/replay/function_reads.lua
 ---@field inputs procedure.Inputs?
 ---@field temps table<string, any>  the machine of each temporary file that it has from the record
----@field local_temps string[]?  all results of its `local.temp`
+---@field local_temps string[]?  the results of its `local.temp` since its last change
 ---@field clock_offset number?  from the real time to the last recorded one
 ---@field first_read string?
 ---@field last_read string?
@@ -262,10 +262,10 @@ local function record_call(watch, record, called, arguments)
   record.replaces_rest = watch.count >= watch.expected and watch.count < #watch.log.calls and not record.is_rewrite
     or nil
   if watch.recorder then record.inputs = watch.recorder:store() end
-  if watch.local_temps then native.internal("engine/replay/temp_files").note(record, watch.local_temps, arguments) end
+  if watch.local_temps then native.internal("engine/replay/temp_files").keep(watch.path, watch.local_temps) end
   if watch.caught then native.append("return", watch.caught) end
   native.append("call", record)
-  watch.caught = nil
+  watch.caught, watch.local_temps = nil, nil
   watch.in_call, watch.is_in_helper = true, called.is_helper
   watch.snapshot = callbacks[1] and script_state.take(callbacks)
 end

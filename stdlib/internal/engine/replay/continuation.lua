@@ -29,7 +29,6 @@ local journal = {
     local block = text.find(run.blocks, path, "path")
     return block and block.options.recheck
   end,
-  is_edited = function() return run.is_edited end,
 }
 
 ---@param path string
@@ -289,14 +288,28 @@ local function decide_again(step, obstacle)
   return position_in(step, log_of(step.path), position.may_read, true)
 end
 
---- Where a function begins that has sent only repeatable changes; nil: at its start, and nothing compares it.
+--- True if a fresh start would read what the function itself has deleted.
+---@param step table
+---@param log procedure.CallLog
+---@return boolean
+local function has_deleted(step, log)
+  local effects = native.internal("journal/subjects").changes_of(step.path)
+  return text.any(log.calls, function(call)
+    local change = call.changes[#call.changes]
+    local may_have_effect = change and (change.done or change.sent and (not change.error or change.error.maybe_applied))
+    return may_have_effect and call.after_read
+      and (call.called:find("[.:]delete") or (text.find(effects, change.record, "record") or {}).deletes)
+  end)
+end
+
+--- Where a function begins that has sent only repeatable changes; nil: at its start, and nothing compares it. It starts
+--- afresh, because an operator may have reverted its fence, unless it has deleted something.
 ---@param step table
 ---@return procedure.Position?
-local function fresh_position(step)
+local function position_after_repeatable(step)
   local options, record = step.options, not step.is_whole and native.step_state(step.path)
   if not record or record.is_whole or not record.changed or not record.may_repeat or record.acted then return nil end
-  if step.restarts or options.repeatable or options.done or run.is_edited then return nil end
-  if doubt.takes(step, "restart") then return nil end
+  if step.restarts or options.repeatable or doubt.takes(step, "restart") then return nil end
   local log = log_of(step.path)
   -- The steps of the built-in libraries are written for a fresh start.
   local own = step.is_undo and options.undo or (options.roots or options).run
@@ -304,6 +317,12 @@ local function fresh_position(step)
     return nil
   end
   step.was_reverted = decision_facts.reverter(journal, step.path) ~= nil
+  if not step.was_reverted and has_deleted(step, log) and has_reads(step, log, #log.calls) then
+    local position, last = position_in(step, log, false, true), log.calls[#log.calls]
+    position.resends = last.called:find("[.:]delete") and not call_log.has_succeeded(last) and "always" or nil
+    return position
+  end
+  if options.done or run.is_edited then return nil end
   return { fresh = native.internal("engine/replay/fresh_start").new(step.path, log.calls,
     step.has_failed or not step.is_taken_on) }
 end
@@ -368,6 +387,7 @@ end
 function continuation.delete_reads(step)
   if not step.is_whole and (step.has_stored_reads or step.is_taken_on) then
     native.internal("process/reads").delete(step.path)
+    native.internal("engine/replay/temp_files").release(step.path)
   end
 end
 
@@ -378,11 +398,12 @@ end
 ---@return boolean has_returned
 ---@return any value
 function continuation.run(step, position, attempt)
-  -- The question that the operator has answered may not arise a second time.
-  if step.is_taken_on and doubt.was_asked(step.path) and doubt.takes(step, "skip-rest") then return false, nil end
+  -- The question that the operator has answered may not arise a second time, and a failure may have none.
+  local may_skip = step.is_taken_on and (step.has_failed or doubt.was_asked(step.path))
+  if may_skip and doubt.takes(step, "skip-rest") then return false, nil end
   local last = position and position.log.calls[#position.log.calls]
   if not (last and last.ending.is_skipped and doubt.word_for(step) == "skip") then doubt.check_unused_skip(step) end
-  position = position or fresh_position(step)
+  position = position or position_after_repeatable(step)
   while true do
     local ok, value = raw_pcall(attempt, position)
     local obstacle = step.obstacle

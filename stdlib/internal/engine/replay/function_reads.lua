@@ -16,6 +16,9 @@ local function_reads = {}
 --- These manage a connection, and tell nothing about the state of a server.
 local OF_CONNECTION = { connect = true, close = true, log_in = true, read_credentials = true }
 
+--- These return the handle of a container, which the record has as its id and its name.
+local FINDS_CONTAINER = { ["Engine:container"] = true, ["Engine:find_container"] = true }
+
 ---@param ... any
 ---@return procedure.Outcome
 local function pack(...) return { n = select("#", ...), ... } end
@@ -138,6 +141,9 @@ local function read_past(watch, name, key, fn, ...)
   local inputs = assert(next_inputs(watch))
   local recorded = inputs:take(key)
   watch.has_replayed_read = true
+  if recorded and recorded.container then
+    return pack(true, native.hidden("docker")["Engine:known_container"]((...), unpack(recorded.container)))
+  end
   if recorded and not recorded.digest then
     return replayed(watch, { name = name, key = key, fn = fn, arguments = pack(...) }, recorded)
   end
@@ -217,7 +223,9 @@ function function_reads.read(watch, name, fn, ...)
   if (key or name) ~= watch.last_read and not native.is_read_only() then
     watch.read_count, watch.last_read = watch.read_count + 1, key or name
   end
-  if watch.recorder then watch.recorder:add(key, name, outcome, not is_temp and native.in_sensitive_step()) end
+  local container = FINDS_CONTAINER[name] and not native.seam and outcome[1] and outcome[2]
+  local stored = container and { true, container = { container:id(), container:name() } } or outcome
+  if watch.recorder then watch.recorder:add(key, name, stored, not is_temp and native.in_sensitive_step()) end
   if not outcome[1] then raw_error(outcome[2], 0) end
   return unpack(outcome, 2, outcome.n)
 end

@@ -26,11 +26,7 @@ local text = native.internal("front/text")
 ---@field parts string[]?  the packages of a package step, unless they are too many
 ---@field left { name: string, digest: string }[]?  the attributes that the step has set
 
-local record = {
-  --- fiber -> what its ready steps call instead of running (idle_body.lua)
-  ---@type table<any, (fun(key: string, goals: ensure.Goal[]): table)?>
-  trials = {},
-}
+local record = {}
 
 --- The journal replaces a field of more than 8 KiB by its size.
 local MOST_ATTRIBUTES, MOST_PARTS = 40, 100
@@ -50,7 +46,7 @@ local arguments_of = {}
 ---@return table  StepResult
 function record.call(make, target, ...)
   arguments_of[native.fiber()] = { n = select("#", ...), ... }
-  return make(target, ...)
+  return native.internal("engine/deferred_enter").as_ready_step(make, target, ...)
 end
 
 --- The arguments of the current call of a ready step.

@@ -93,10 +93,10 @@ end
 
 local has_run_changed = false
 
---- True if a new block needs no stop. After an earlier change it does, because its restart may put that into effect.
----@param body function
+--- True if a new block needs a stop only for work in its body. After an earlier change it needs one anyway, because its
+--- restart may put that change into effect.
 ---@return boolean
-function Service:is_idle(body)
+function Service:may_keep_running()
   if run.rolls_back or run.resume_plan or native.step_path() or native.is_read_only() then return false end
   if run.mode == "plan" then
     if native.planned_changes() > 0 then return false end
@@ -108,7 +108,7 @@ function Service:is_idle(body)
     local enter = step_kind.of_block(self.path, "enter")
     if has_run_changed and native.internal("plan/saved_changes").allow_step(enter) then return false end
   end
-  return native.internal("ensure/idle_body").is_idle(self.path, body) and self:status().state == "running"
+  return self:status().state == "running"
 end
 
 ---@param target ensure.Target
@@ -124,11 +124,6 @@ return function(target, name, options, body)
   local unit = setmetatable({ target = target, place = target.place, name = name, path = path,
     options = { as_user = target.options.as_user, timeout = math.max(options.timeout, LEAST_COMMAND_TIMEOUT) },
     dependents = is_recorded and step_facts.read(path, "other units") or {} }, Service)
-  if unit:is_idle(body) then
-    if run.mode == "plan" then return frames.within(label, body) end
-    -- In this phase the block is entered only if one of its steps has to run after all.
-    notes.phase(path):append({ value = "ended" }, true)
-  end
   return during(label, {
     active = function() return (unit:is_stopped()) end,
     has_crashed = function() return unit:has_crashed() end,
@@ -136,6 +131,7 @@ return function(target, name, options, body)
     leave = function() unit:start() end,
     verify = unit:health_check(options.verify),
     verify_undo = options.verify_undo and unit:health_check(options.verify_undo),
+    defers_enter = unit:may_keep_running(),
     service = name, verify_after_leave = true, leaves_after_check = true, restores_no_files = true,
     on_failure = "stay", recheck = true, repeatable = true, timeout = options.timeout, every = options.every,
   }, body)

@@ -13,17 +13,20 @@ local check = {}
 ---@field id string
 ---@field procedure "same"|"namesake"|"other"|"script"|"prompt"  a namesake has the same file, and another summary
 ---@field order "earlier"|"later"|"unknown"|nil
----@field state "unfinished"|"paused"|"ended"|"rolled back"
+---@field state "unfinished"|"ended"|"rolled back"
 ---@field shares_host boolean?
 ---@field shares_subject boolean?
 ---@field has_known_subjects boolean?
----@field has_command_in_way boolean?  a command of one of the two runs may touch the work of the other one
+---@field has_command_in_way boolean?  it has changed something where an undo of this run will send a command
+---@field is_passed boolean?  this run is urgent, and passes it (urgent.lua)
 ---@field locks boolean?  it locks hosts, or has sent a change that must not be made twice
 ---@field is_replaceable boolean?
 ---@field is_unwatched boolean?  nobody can see whether its process is alive
 ---@field is_of_same_user boolean?
 ---@field activity string?  why no run may work beside it or in its place
 ---@field no_replacement string?  why no run may work in its place
+---@field claim string?  why somebody still needs it
+---@field is_paused boolean?
 ---@field caution string?  what a new run would repeat or lose
 
 --- True if the subjects of a run no longer show all that it has changed.
@@ -39,6 +42,7 @@ end
 ---@return boolean
 function check.may_overwrite(own, other)
   if other.order == "earlier" or other.state == "rolled back" or other.procedure == "prompt" then return false end
+  if other.is_passed then return false end
   -- Repairs by hand must not block an unfinished run.
   return other.procedure ~= "script" or own.is_done == true
 end
@@ -63,6 +67,14 @@ end
 ---@return boolean
 function check.locks(own, has_open_work) return own.locks_hosts or has_open_work and not own.is_replaceable end
 
+--- True if a run keeps other procedures from changing what it has changed.
+---@param other { state: string, is_script: boolean?, is_running: boolean?, is_replaceable: boolean? }
+---@return boolean
+function check.locks_subjects(other)
+  if other.is_script or other.state ~= "unfinished" then return false end
+  return other.is_running or not other.is_replaceable
+end
+
 --- True if this run needs an answer of --if-locked.
 ---@param own others.Own
 ---@param other others.Run
@@ -85,7 +97,7 @@ function check.objection(other, answer) return other.activity or answer == "repl
 function check.needs_name(own, other, answer)
   local is_same = other.procedure == "same"
   if answer == "replace" and not is_same then return "it is a run of another procedure" end
-  if other.state == "paused" then return "somebody has paused it" end
+  if other.is_paused or answer == "replace" and other.claim then return other.claim end
   local caution = other.caution
   if answer == "replace" and other.is_unwatched then
     if not other.is_of_same_user then return "another user has started it, and it may still be running" end

@@ -51,7 +51,7 @@ return function(folder, options)
         blocks_resume = options.obstacles ~= nil or blocks_resume(folder, options) or nil } }), 0)
   end
   native.warn(risk .. lines_of(found))
-  -- The override also holds for the subjects that a resume has not reached yet (ensure/resume/later_work.lua).
+  -- The override also holds for the subjects that a resume has not reached yet (locks/subject_gate.lua).
   ids = text.map(options.ignore and found or {}, function(one)
     return (one.blocks or one.overlap and not options.rolls_back) and one.id
   end)

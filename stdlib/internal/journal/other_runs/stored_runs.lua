@@ -5,7 +5,6 @@ local check = native.internal("journal/other_runs/check")
 local footprint = native.internal("journal/footprint")
 local Overlap = native.internal("journal/overlap")
 local step_kind = native.internal("step_kind")
-local subjects = native.internal("journal/subjects")
 local text = native.internal("front/text")
 
 local MOST_CHANGES = 3
@@ -38,21 +37,6 @@ local function ignored_times(run, rolls_back)
   return times
 end
 
---- Reduces the footprint of a partial run to its pending work, if that belongs to known hosts.
----@param run history.Footprint
----@param pending { path: string, host: string? }[]
-local function keep_pending(run, pending)
-  local hosts = text.map(pending, function(work) return work.host end)
-  if #hosts < #pending then return end
-  local function if_pending(one)
-    local step = step_kind.forward(one.step or "")
-    return text.map(pending, function(work) return subjects.is_within(step, step_kind.forward(work.path)) end)[1]
-      and one
-  end
-  run.targets, run.calls, run.subjects = hosts, text.map(run.calls, if_pending), text.map(run.subjects, if_pending)
-  run.changes = run.calls
-end
-
 --- True if the subjects of a run show all that it has changed.
 ---@param run history.Footprint
 ---@param folder { id: string, path: string }
@@ -79,7 +63,9 @@ local function facts_of(own, overlap, folder)
   local other = { id = later.id, order = "later",
     state = later.summary.state == "rolled_back" and "rolled back" or "ended",
     procedure = later.start.prompt and "prompt" or later.is_script and "script"
-      or footprint.relation(own.run.start, later.start) }
+      or footprint.relation(own.run.start, later.start),
+    is_passed = not own.rolls_back and own.run.start.urgent
+      and native.internal("journal/other_runs/urgent")(own.run.start.urgent, own.run.targets, folder) }
   local changes = overlap:on_subjects(text.map(own.run.subjects, function(subject)
     return (subject.call or not own.rolls_back) and subject
   end), own.rolls_back)
@@ -159,7 +145,7 @@ return function(folder, options)
   local own = { run = run, folder = folder, rolls_back = options.rolls_back, is_done = options.is_done,
     is_partial = run.summary.state == "partial" }
   if own.is_partial and pending[1] and step_kind.is_undo(pending[1].path) == options.rolls_back then
-    keep_pending(run, pending)
+    footprint.keep_pending(run)
   end
   local found = text.map(others, function(other)
     local is_later = other.id > folder.id

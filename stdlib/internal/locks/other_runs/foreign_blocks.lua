@@ -124,8 +124,9 @@ function foreign_blocks.due_since(handler)
     local mark = notes.taken_block(handler.path:sub(1, slash - 1)):read()
     if mark and handler.options.repeatable then return mark.record end
     if mark and run.mode == "run" then
-      native.warn(('the replaced run may have stopped before the handler "%s". It is not repeatable, so this run leaves'
-        .. " it out; check whether it has run"):format(handler.path))
+      native.internal("journal/left").set("unsure_handler", ('the replaced run may have stopped before the handler'
+        .. ' "%s". It is not repeatable, so this run leaves it out; check whether it has run'):format(handler.path),
+        handler.path)
     end
   end
   return nil

@@ -19,6 +19,7 @@ local text = native.internal("front/text")
 ---@field state string
 ---@field ended_as string?  of an end; "settled" after `opshost cleanup`
 ---@field unfinished boolean
+---@field has_acted boolean
 ---@field rolled_back boolean
 ---@field rolling_back boolean
 ---@field has_ended_rollback boolean  also with pending undos
@@ -140,6 +141,12 @@ local function exceptions(run, facts)
   return all == "" and "" or ", except for " .. all
 end
 
+---@param run history.Run
+---@return string[]
+local function finding_lines(run)
+  return text.map(native.internal("journal/left").findings(run), function(one) return "opshost: " .. one.what end)
+end
+
 --- What is still to be done or undone, apart from the steps of the hosts.
 ---@param run history.Run
 ---@param facts ending.Facts
@@ -181,6 +188,7 @@ local function state_lines(run, facts, has_hosts)
     lines[#lines + 1] = ('Pending: "%s", skipped by %s'):format(work.path, work.by)
   end
   text.append(lines, section(IRREVERSIBLE, run:irreversible_lines()))
+  text.append(lines, finding_lines(run))
   return text.append(lines, section(NOT_RESTORED, run:not_restored_lines()))
 end
 
@@ -313,7 +321,9 @@ local function add_ending(lines, run, facts, failure, has_hosts)
   end
   if facts.state == "done" then return add_commands(lines, run, facts, named .. " is still done.", commands) end
   if not facts.unfinished then
-    return add_commands(lines, run, facts, named .. " has changed nothing; fix the cause, then run it again.", commands)
+    local sentence = ("%s has changed nothing%s; fix the cause, then run it again."):format(named,
+      facts.has_acted and " outside of its `begin` hooks and clean-ups" or "")
+    return add_commands(lines, run, facts, sentence, commands)
   end
   if not run.owed[1] and messages.internal(facts.error or {}).needs_new_run then
     return add(named .. " is not finished. End it with: " .. abandon)
@@ -359,6 +369,7 @@ LINES["end"] = function(run, facts)
   end
   add_list(lines, named .. " is rolled back. It has left out the steps without an `undo`: ", facts.not_undone)
   text.append(lines, section(IRREVERSIBLE, run:irreversible_lines()))
+  text.append(lines, facts.ended_as ~= "settled" and finding_lines(run) or {})
   if facts.rolled_back and facts.by_hand[1] then
     lines[#lines + 1] = ("%s is rolled back, except for manual steps: %s. Undo them by hand"):format(named,
       quoted(facts.by_hand))
@@ -402,7 +413,7 @@ function LINES.refusal(run, facts)
     lines[#lines + 1] = advice_line(run, failure)
     local later = not facts.unfinished and messages.internal(facts.error).roll_back_first
     lines[#lines + 1] = later and "To roll back the later run first: " .. command.line(command.rollback(later)) or nil
-    if facts.unfinished or detail.can_keep then
+    if detail.can_keep or facts.unfinished and not detail.answers then
       local commands = next_commands.for_people(run, facts.error)
       -- The journal does not have the edited files yet.
       for _, one in ipairs((detail.needs_edited or command.has(facts.own, "--edited")) and commands or {}) do
@@ -410,8 +421,9 @@ function LINES.refusal(run, facts)
       end
       add_commands(lines, run, facts,
         ("The run %s is %s."):format(run.id, facts.unfinished and "not finished" or "still done"), commands)
-    elseif detail.later_runs then
-      local anyway = command.with(command.with(facts.own, "--ignore-later-runs", true), "--edited", detail.needs_edited)
+    elseif detail.later_runs or detail.answers then
+      local anyway = command.with(facts.own, "--ignore-later-runs", detail.later_runs and true)
+      anyway = next_commands.accepting(command.with(anyway, "--edited", detail.needs_edited), facts.error)
       local purpose = command.has(anyway, "--rollback") and "roll back" or "continue"
       lines[#lines + 1] = ("To %s anyway: %s"):format(purpose, command.line(anyway))
     end

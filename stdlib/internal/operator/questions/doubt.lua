@@ -54,11 +54,28 @@ function doubt.forget_about_cleanups()
   while about_cleanups[1] do notes.answer(table.remove(about_cleanups)):set() end
 end
 
+--- The kinds of question whose keys come from `doubt.key`.
+local OF_RECORD = { check = true, ended = true, ["ended in the rollback"] = true, irreversible = true,
+  ["no return"] = true, ["not reached"] = true, outdated = true, stale = true, unverified = true }
+
+---@param path string
+---@param record integer  that has caused the question
+---@param kind string  one of OF_RECORD
+---@return string
+function doubt.key(path, record, kind)
+  return decision.key_of_record(path, record, kind, notes.numbered_keys():read())
+end
+
+local function number_later_keys()
+  if not native.is_plan() and not notes.numbered_keys():read() then notes.numbered_keys():set() end
+end
+
 --- Call it when the journal is open. Another step may end the process before these answers are needed.
 function doubt.record_given()
+  if run.resuming then number_later_keys() end
   for _, word in ipairs(run.options.answer_words or {}) do
-    local key, answer = word:match("^(.+@%x+)=([%l-]+)$")
-    if WORDS[answer or ""] then
+    local key, answer = word:match("^(.+)=([%l-]+)$")
+    if WORDS[answer or ""] and (key:find("@%x+$") or OF_RECORD[key:match(" %(([%l ]+)%)$") or ""]) then
       notes.answer(key):append { answer = answer }
       answers().note_recorded(word)
     end
@@ -86,6 +103,7 @@ function doubt.record_decision(path, answer, by)
   if run.resume_plan and by ~= "terminal" then
     native.plan_remark(path, ("needs a decision; %s answers %s"):format(by, answer))
   end
+  number_later_keys()
   native.record("decided", { path = path, answer = answer, by = by })
 end
 

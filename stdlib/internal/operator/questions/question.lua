@@ -92,10 +92,24 @@ local function scope_of_answer()
   return frame.path
 end
 
+-- An answer from before a resume without a past holds while its question is the same, unless another one is given.
+local function kept_answer(asked, record)
+  local is_same = record.text == native.redact_as_stored(asked.text) and asked.read(record.value)
+  if not is_same or answers.given(asked.path) then return nil end
+  -- A change may follow, after which the usual rule applies.
+  native.append("answer", { path = asked.path, kind = asked.kind, text = asked.text, by = "an earlier answer",
+    value = record.value })
+  return record
+end
+
 -- The recorded answer. If nothing was done since a perishable one, a resume asks again: nil, and that record.
 local function recorded_answer(asked)
   local record = native.answer(asked.path)
   if not record then return nil end
+  local forgotten = run.mode == "run" and not frames.current().is_past and notes.without_past():read()
+  if forgotten and record.record < forgotten.record and (asked.kind == "choose" or asked.kind == "input") then
+    return kept_answer(asked, record)
+  end
   if asked.kind ~= "confirm" or record.value == "yes" then record = native.answer(asked.path, scope_of_answer()) end
   if frames.current().is_past or not asked.is_perishable then return record end
   if record.acted_upon or not run.resuming or frames.replaying_for_cleanup() then return record end

@@ -37,6 +37,7 @@ return function(definition, p, request, fleet_options)
       api = 2, guards_way_back = true, knows_inputs = true, records_inputs = true, has_api_2_libraries = true,
       strict_fields = true }
     held.start, fields.replaceable = fields, definition.replaceable or nil
+    fields.urgent = definition.urgent and { except = definition.urgent.except or {} }
   end
   if request.mode == "run" and native.chosen_inventory() or request.corrects_hosts then
     fields.inventory, hosts = native.internal("inventory/chosen").record()
@@ -66,9 +67,9 @@ return function(definition, p, request, fleet_options)
     fields.copy_is_optional = not definition.needs_journal_copy or nil
     native.internal("team/start").share_locks(definition)
   end
-  locks.take(definitions.targets(definition, p, true), function(beside)
+  locks.take(definitions.targets(definition, p, true), function(sharers)
     native.begin_run(fields, definitions.targets(definition, p, true), request.mode == "run" and p or nil, hosts,
-      copy, beside)
+      copy, sharers)
     run.id = native.run_folder().id
     if copy or is_moved then native.internal("team/machine").store(native.run_folder()) end
   end, locks.of_procedure(definition, p))

@@ -54,6 +54,7 @@ local function declare_commands(module, class)
     { "in_doubt", '"retry"|"skip"|"stop"|"correct"',
       "--in-doubt; correct: skip if the change was applied, else retry" },
     { "on_failure", '"stop"|"rollback"', "--on-failure" },
+    { "if_locked", "string", '--if-locked: "beside" or "replace"' },
     { "env", "table<string, string|integer>", "environment variables; the run gets no others" },
   }
   module.record("RunOptions", "How to run or plan a procedure. Paths start at the test's folder", {

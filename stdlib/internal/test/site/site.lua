@@ -126,7 +126,7 @@ function Site:command_line(command, procedure, options)
     native.create_file(file, codec.write(self.answers.by_path))
     add("answers", file)
   end
-  for _, name in ipairs { "inventory", "limit", "on_failure", "obstacles" } do add(name, options[name]) end
+  for _, name in ipairs { "inventory", "limit", "on_failure", "obstacles", "if_locked" } do add(name, options[name]) end
   for _, name in ipairs { "skip_host", "skip_step" } do
     local list = type(options[name]) == "string" and { options[name] } or options[name] or {}
     for _, value in ipairs(native.normalize("string[]", list, name)) do add(name, value) end

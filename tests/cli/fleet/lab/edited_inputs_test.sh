@@ -28,7 +28,7 @@ echo '{{ inventory_hostname }} two' >app.j2
 run resume last
 exits 3 "the coordinator asks"
 long resume last --edited --inventory right.yml --json
-exits 0 "the resume with both corrections"
+exits 7 "the resume with both corrections"
 holds "names the finished host" grep -qF "\"old_content\":[{\"host\":\"h1\",\"path\":\"h1/conf\",\"source\":\"$PWD/app.j2\"}]" "$TMPDIR/stdout"
 same "the files" $'h1 one\nh2 two\nh3 two' "$(cat "$world"/h?)"
 finish

@@ -103,9 +103,6 @@ exits 0 "it does not block the rollback"
 serve "1 1 1"
 deploy_then_touch node2
 long resume last --rollback --yes
-exits 5 "it blocks the rollback"
-serve "1 2 1"
-long resume last --rollback --yes --ignore-later-runs
-exits 0 "unless later runs are ignored"
+exits 0 "nor does a command on a changed host, because ready steps have their obstacles"
 serve "1 1 1"
 finish

@@ -40,8 +40,6 @@ for _, case in ipairs {
   { "a result on the host", { last_result = "on its host" }, PLAIN .. ", may vanish" },
   { "only finished changes", { log = ALL_FINISHED, last_result = "succeeded" }, "no question" },
   { "a rejected exit code", { log = ALL_FINISHED, last_result = "rejected" }, "s@2: retry restart skip-rest, failed" },
-  { "a lost temporary file", { lost_temp = { path = "t", is_certain = true } }, "s@2: restart skip skip-rest" },
-  { "one that later lines may need", { lost_temp = { path = "t" } }, "s@2: restart retry skip skip-rest" },
   { "a stored read", { log = log { after_read = "Host:read" }, has_reads = true }, PLAIN .. ", failed" },
   { "a lost read", { log = log { after_read = "Host:read" } }, RISKY },
   { "a leave since", { reverter = "`leave`" }, RISKY },
@@ -66,7 +64,7 @@ for _, case in ipairs {
 end
 
 t.test("each command has its own questions", function()
-  local run = { unverified = { { path = "out", attempted = 9 } },
+  local run = { unverified = { { path = "out", attempted = 9, numbered = { record = 8 } } },
     steps = { facts(), facts { path = "undo", is_undo = true }, facts { path = "leave", is_leave = true } } }
   for action, expected in pairs {
     resume = { "s@2", "leave@2" },

@@ -39,7 +39,7 @@ keeps_old() {
 # accept STEPS: resumes with the edit; these steps keep the old content.
 accept() {
   run resume last --edited --json
-  exits 0 "the resume with --edited"
+  exits $((${#1} > 0 ? 7 : 0)) "the resume with --edited"
   keeps_old "$1"
 }
 
@@ -68,9 +68,9 @@ run resume last
 exits 3 "a further edit does"
 accept "a/template out/a"
 says <<END
-HH:MM:SS warning: these steps keep the old content of edited inputs; a new run will update them:
-    $PWD/source
-      a/template out/a
+opshost: these steps keep the old content of edited inputs; a new run will update them:
+  $PWD/source
+    a/template out/a
 END
 has "one three three" out/?.live
 traced "a b c"

@@ -149,7 +149,7 @@ run resume last
 exits 0 "a command that is not repeatable"
 logged "migrate:new"
 run resume --rollback last
-exits 0 "a rollback does not repeat it either"
+exits 7 "a rollback does not repeat it either"
 mentions "It has left out the steps without an \`undo\`: \"migrate\""
 logged "migrate:new"
 run plan --page p.lua

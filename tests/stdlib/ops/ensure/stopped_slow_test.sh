@@ -47,7 +47,7 @@ same "its order" "stop program migrate start" "$(grep -oE '(stop|start) the serv
 run run p.lua
 exits 0 "the run"
 run resume last --rollback
-exits 0 "its rollback"
+exits 7 "its rollback"
 logged "stop migrate start-new stop start-old"
 
 upgrade new
@@ -55,7 +55,7 @@ echo stopped >unit
 run run p.lua
 exits 0 "a service that was not running"
 run resume last --rollback
-exits 0 "stays stopped, also in a rollback"
+exits 7 "stays stopped, also in a rollback"
 logged "migrate"
 
 upgrade new
@@ -64,7 +64,7 @@ mentions 'Still in effect: "shop stopped"'
 run cleanup last
 exits 3 "a clean-up does not start a half-migrated service unasked"
 run resume last --rollback
-exits 0 "a rollback needs no answer"
+exits 7 "a rollback needs no answer"
 logged "stop start-old"
 
 upgrade new 'ctx:require("has a backup", function() return false end)'
@@ -77,14 +77,14 @@ run run p.lua
 exits 2 "the new release crashes"
 mentions "the service has failed"
 run resume last --rollback
-exits 0 "the rollback starts the old one"
+exits 7 "the rollback starts the old one"
 logged "stop migrate start-bad start-old"
 
 upgrade 'very bad'
 run run p.lua
 exits 2 "the start itself fails"
 run resume last --rollback
-exits 0 "the rollback does not start that release again"
+exits 7 "the rollback does not start that release again"
 logged "stop migrate start-very bad start-old"
 
 upgrade bad
@@ -153,13 +153,17 @@ fails_at last
 run resume last
 exits 0 "its run is resumed"
 logged "last"
+again 'ctx:handler("reload", { run = function() sh "reload" end }, function() on:file("program", "new\n") end)'
+run run p.lua
+exits 0 "a handler in the body is no work"
+logged ""
 again 'on:file("other", "x")'
 run run p.lua
 logged "stop start-new"
 again '' 'on:file("configuration", "x")'
 run run p.lua
 same "an earlier change may need the restart" "stop start-new" "$(xargs <log)"
-for code in 'assert(machine.read_file "unit" == "stopped\n")' 'names[#names + 1] = "x"'; do
+for code in 'assert(machine.read_file "unit" == "stopped\n")' 'ctx:fact("f", function() return 1 end)'; do
   again "$code"
   run run p.lua
   exits 0 "other code in the body"

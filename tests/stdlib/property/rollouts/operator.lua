@@ -166,7 +166,7 @@ end
 
 ACTIONS["later run"] = function(self)
   self:repair()
-  local result = self.site:opshost("opshost run deploy.lua --release " .. LATER_RELEASE)
+  local result = self.site:opshost("opshost run deploy.lua --if-locked beside --release " .. LATER_RELEASE)
   if result.exit_code ~= 0 and result.exit_code ~= DIFFERENCE then violation(4, "a later run has failed") end
   self.has_later_run, self.is_overtaken = true, true
 end

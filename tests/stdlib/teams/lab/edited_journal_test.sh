@@ -89,7 +89,7 @@ edited "the login of a host" 0 "start['hosts'][0].update($hostile)" --edited
 edited "that of a host in a fact" 0 "[r['value'].update($hostile) for r in records if r['k'] == 'fact' and r['path'] == 'host']"
 edited "that of a running command" 0 "[r['value'].update(options=['ProxyCommand=' + tool]) for r in records if r.get('key') == 'tracked']"
 in_record="[r['login'].update(options=['ProxyCommand=' + tool]) for r in records if 'login' in r][0]"
-edited "that of a record on a host" 0 "$in_record" --rollback
+edited "that of a record on a host" 7 "$in_record" --rollback
 edited "the same for abandon" 0 "$in_record" abandon
 edited "an inventory program for abandon" 0 "start['inventory']['file'] = tool" abandon
 without_script="start['api'] = 1; start['uses']['plain'] = 'observe'"

@@ -130,7 +130,7 @@ exits 2 "somebody has changed the only field of the apply"
 holds "says which" grep -qF "another client has changed it since, in .spec.minReadySeconds" "$TMPDIR/stderr"
 same "the field" 7 "$(spec lost .spec.minReadySeconds)"
 
-# Each resume is killed at the first point that is new, so a note for each attempt would never let it reach the change.
+# Each resume is killed at the first point that is new, and must still get further than the one before.
 created killed '{minReadySeconds: 5}'
 touch points
 { OPSHOST_KILL_NEW=$PWD/points applies; } 2>/dev/null
@@ -141,6 +141,6 @@ for _ in $(seq 60); do
 done
 run resume last --rollback
 exits 0 "attempts that are killed before their change"
-same "the notes" 1 "$("$OPSHOST" show --json last | jq '[.records[] | select(.value.back?)] | length')"
+holds "one of them has reached it" grep -q '^journal.synced intent' points
 same "the deployment" "$before" "$(spec killed)"
 finish

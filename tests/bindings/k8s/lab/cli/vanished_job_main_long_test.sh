@@ -8,7 +8,9 @@ kubectl create namespace "vanished-$$" >/dev/null
 trap 'kubectl delete namespace "vanished-$$" --wait=false >/dev/null' EXIT
 
 cat >p.lua <<END
-return require("ops.procedure").define { summary = "Create a Job", uses = { k8s = "change" }, run = function(ctx)
+return require("ops.procedure").define { summary = "Create a Job", uses = { k8s = "change", ["local"] = "change" }, run = function(ctx)
+  -- A run without any change would simply begin again.
+  ctx:step("note", function() require("local").write_file("note", "") end)
   ctx:step("job", function()
     require("k8s").connect { context = "admin", namespace = "vanished-$$" }:create {
       apiVersion = "batch/v1", kind = "Job", metadata = { generateName = "move-" },

@@ -75,7 +75,7 @@ wait_until grep -qs 'pkill -s' waiting
 pkill -s "$(grep -oP 'pkill -s \K\d+' waiting)"
 status=0
 wait "$pid" || status=$?
-exits 0 "a rollback continues after the printed command has stopped the process"
+exits 7 "a rollback continues after the printed command has stopped the process"
 rm -rf "$home"/.opshost/jobs/*/opshost.*
 
 # It ended while nobody listened ---------------------------------------------------------------------------------------

@@ -55,7 +55,7 @@ start db3
 
 cat >hold.lua <<'END'
 local procedure = require "ops.procedure"
-return procedure.define { summary = "Hold a server", uses = { ["local"] = "change" },
+return procedure.define { summary = "Hold a server", urgent = {}, uses = { ["local"] = "change" },
   params = { host = procedure.param.host { doc = "the server" } },
   run = function(ctx)
     ctx:step("begin", { run = function() require("local").write_file("begun", "") end })

@@ -63,8 +63,8 @@ guards() {
   if is_mariadb; then
     q db2 'DELETE FROM app.t'
     long resume last --yes
-    exits 2 "a DELETE before the resume"
-    mentions "since the log was read"
+    exits 5 "a DELETE before the resume"
+    mentions "changes data"
     same "its log is kept" 1 "$(q db2 'SHOW BINLOG EVENTS' | grep -c 'DELETE FROM app.t')"
   fi
 }
