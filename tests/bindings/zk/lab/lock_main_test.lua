@@ -140,7 +140,7 @@ test("a holder frozen past its session takes no step when it wakes", function()
         failure = t.raises("zk.lock_lost", nil, function()
           holder:lock(root .. "/lock", {}, function(lock)
             group:spawn(function()
-              ops.wait_until(function() return steps > 10 end, { timeout = "20s", every = "5ms" })
+              ops.wait_until(function() return steps > 0 end, { timeout = "20s", every = "5ms" })
               support.freeze_until_gone(lock.node)
             end)
             local before = os.time()
@@ -149,7 +149,8 @@ test("a holder frozen past its session takes no step when it wakes", function()
               -- It stands still for 4 s at least: a session is renewed each third of its time.
               if os.time() - before >= 3 then late = late + 1 end
               before = os.time()
-              ops.sleep("5ms")
+              -- Long, because nothing can stop a step that the freeze has hit after its wait.
+              ops.sleep("1s")
             end
           end)
         end)
