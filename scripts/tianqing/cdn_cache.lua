@@ -54,7 +54,7 @@ local function make_folders(ctx, world)
   site_access.each(ctx, world.app, function(machine)
     ctx:step("make the folder", {
       host = machine.name, subject = site.cdn_folder,
-      trust_done = true,
+      trust_done = true, needs_no_undo = true,
       done = function() return machine:exists(site.cdn_folder), site.cdn_folder end,
       run = function() machine.ssh:mkdir(site.cdn_folder, { parents = true, as_user = machine.root }) end,
     })

@@ -38,7 +38,7 @@ local function incident(site, own, later, rest)
   end
   local id = site:run(procedure("first", own .. GATE .. (rest or "")), { fails = "ssh.not_found" }).run
   site:host("web1").files["/repaired"] = ""
-  site:run(procedure("later", later), { if_locked = "beside" })
+  site:run(procedure("later", later), { if_locked = "beside:" .. id })
   return id
 end
 

@@ -237,6 +237,9 @@ ACTIONS["other procedure"] = function(self, action)
     .. (host and " --host " .. host or "") .. (variant == "no change" and "" or " --line '" .. line .. "'"))
   local is_locked = self:has_sent() and not oracle.has_ended(run) and not run.has_skipped
   if host and host:find("^web") and (is_locked or result.exit_code ~= 0) then return self:check_locked(result) end
+  -- An unfinished run also locks the files to which it has sent a change.
+  local has_sent = run:find(function(step) return step.file == file and step.apply.sent end)
+  if result.exit_code == 5 and has_sent and not oracle.has_ended(run) then return self:check_locked(result) end
   if result.exit_code ~= 0 then violation(4, "a procedure on a free host has failed") end
   if variant == "no change" then return end
   -- All hosts are on one machine, so opshost may take a run on another host as overlapping.

@@ -99,7 +99,7 @@ edited "a reference in a parameter" 3 "start['params']['token'] = 'command:' + t
 edited "a path in a parameter" 3 "start['params']['file'] = tool"
 edited "which the operator can accept" 0 "start['params']['file'] = tool" --answer "parameter file=$team/outside/tool.sh"
 edited "a value in another file" 2 "start['params'] = {'\$file': '../../../outside/tool.sh', 'sha256': ''}"
-edited "the undo of a file of the first machine" 0 pass --rollback
+edited "the undo of a file of the first machine" 7 pass --rollback
 same "leaves the file of this one" new "$(cat "$team/note")"
 
 finish
