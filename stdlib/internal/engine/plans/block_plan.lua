@@ -47,9 +47,13 @@ function block_plan.enter(block, prefix, round)
     block.is_planned_unless_so = not answer or nil
     if answer ~= "keep" then return {} end
   end
-  -- An interrupted repeatable `enter` starts afresh, whatever `active` says.
-  local begun = prefix ~= "" and block.options.repeatable and block:recorded_step("enter", round)
-  if begun and begun.changed and not begun.finished and not begun.acted then is_active = false end
+  -- An interrupted `enter` is sent again, whatever `active` says, if it is repeatable or the operator has answered so.
+  local begun = prefix ~= "" and block:recorded_step("enter", round)
+  if begun and begun.changed and not begun.finished and not begun.acted then
+    local word = native.internal("operator/questions/doubt").word_for { path = path, is_taken_on = true,
+      sent_before = begun.sent }
+    if block.options.repeatable or word == "retry" or word == "restart" then is_active = false end
+  end
   if is_active and behind == nil then
     local is_own = prefix ~= "" and block:is_pending()
     planned.tell(path, is_own and "still in effect" or block.is_found_in_effect and "already in effect"
