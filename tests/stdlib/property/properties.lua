@@ -235,6 +235,8 @@ end
 local function operator_says(w, question)
   -- A step that a `try` gave up writes only words.
   if question.kind == "given up" then return "retry" end
+  -- The change in doubt may be what has made the check before it false, and opshost cannot know that.
+  if question.kind == "check" and w.last.stderr:find("result unknown", 1, true) then return "continue" end
   local step = (question.kind == "doubt" or question.kind == "reopened")
     and find_node(w.case.body, question.path:match("[^/ ]+$"))
   if not step then return nil end
