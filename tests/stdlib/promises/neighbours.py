@@ -3,8 +3,8 @@
     neighbours.py OPSHOST FIRST LAST
 
 A release stops: at its confirmation, at a failed command, or by a kill. Meanwhile a colleague publishes, runs an
-unrelated job, makes a hotfix or replaces the release. The operator then resumes it or rolls it back. The files judge
-the result.
+unrelated job, makes a hotfix or replaces the release, and a deleted container may get a successor of the same name.
+The operator then resumes the release or rolls it back. The files and the Docker engine judge the result.
 """
 
 import collections
@@ -16,7 +16,9 @@ import sys
 import tempfile
 from pathlib import Path
 
-# Each step changes the file of its name. `sh` fails while the file fail-NAME exists.
+from containers import Engine
+
+# Each step changes the file of its name. The file fail-NAME makes `sh` fail, and kill-NAME makes it kill opshost.
 STEPS = {
     "conf": """ctx:handler("restart", { repeatable = true, run = function() sh("restart", "cp conf served") end },
       function() require("ops.ensure").on(ctx, machine):file("conf", release) end)""",
@@ -28,20 +30,28 @@ STEPS = {
       sh("object", "true")
       machine.write_file("object", release)
     end })""",
+    "container": """ctx:step("container", { undo = function() machine.write_file("container", "old") end,
+      run = function()
+        local old = require("docker").connect("unix://" .. os.getenv "HOME" .. "/docker.sock"):container "web"
+        old:delete()
+        sh("container", "printf " .. old:id() .. " >deleted")
+        machine.write_file("container", release)
+      end })""",
     "schema": """ctx:step("schema", { run = function() sh("schema", "printf " .. release .. " >schema") end,
       undo = function() sh("undo", "printf old >schema") end })""",
     "rows": 'ctx:step("rows", function() machine.write_file("rows", release) end)',
 }
-COMMANDS = {"conf": "restart", "object": "object", "schema": "schema"}
+COMMANDS = {"conf": "restart", "object": "object", "container": "container", "schema": "schema"}
 FRAME = """local machine, procedure = require "local", require "ops.procedure"
 local function sh(name, line)
-  machine.run({ "sh", "-c", "test ! -e fail-$0 && " .. line, name }, { repeatable = true })
+  local faults = "if test -e kill-$0; then kill -9 $PPID; exit 1; fi; test ! -e fail-$0 && "
+  machine.run({ "sh", "-c", faults .. line, name }, { repeatable = true })
 end
-return procedure.define { summary = "%s", uses = { ["local"] = "destroy" }, params = { %s }, run = function(ctx)
+local uses = { ["local"] = "destroy", docker = "destroy" }
+return procedure.define { summary = "%s", uses = uses, params = { %s }, run = function(ctx)
   %s
 end }
 """
-KILLED = -9
 
 
 class Fault(Exception):
@@ -54,8 +64,9 @@ def check(holds, kind, text):
 
 
 class Incident:
-    def __init__(self, seed, opshost, folder):
+    def __init__(self, seed, opshost, folder, engine):
         self.random, self.opshost, self.folder, self.log = random.Random(seed), opshost, Path(folder), []
+        self.engine = engine
         self.steps = self.random.sample(sorted(STEPS), self.random.randint(1, 4))
         self.has_host = self.random.random() < 0.5
         self.release, self.hotfix, self.has_later_change, self.replaced = "first", None, False, set()
@@ -79,11 +90,14 @@ class Incident:
     def run(self, *words, kill_at=None):
         environment = {"PATH": os.environ["PATH"], "HOME": self.folder, "OPSHOST_STATE": self.folder / "state"}
         environment |= {"OPSHOST_KILL_AT": kill_at} if kill_at else {}
-        result = subprocess.run([self.opshost, *words], cwd=self.folder, stdin=subprocess.DEVNULL, capture_output=True,
-                                text=True, timeout=60, env=environment)
-        self.log.append(f"$ opshost {' '.join(words)}\n{result.stderr}exit code {result.returncode}")
-        self.output = result.stdout
-        return result.returncode
+        self.child = subprocess.Popen([self.opshost, *words], cwd=self.folder, stdin=subprocess.DEVNULL, text=True,
+                                      stdout=subprocess.PIPE, stderr=subprocess.PIPE, env=environment)
+        try:
+            self.output, errors = self.child.communicate(timeout=60)
+        finally:
+            self.child.kill()
+        self.log.append(f"$ opshost {' '.join(words)}\n{errors}exit code {self.child.returncode}")
+        return self.child.returncode
 
     def expect(self, code, wanted, what):
         kind = "needless stop" if code in (3, 5) else "no refusal" if 5 in wanted else "exit code"
@@ -91,20 +105,28 @@ class Incident:
 
     def stop(self):
         """False: the run has not stopped, or has not begun."""
-        how = self.random.choice(("waits", "fails", "fails", "killed"))
-        failing = self.random.choice([COMMANDS[name] for name in self.steps if name in COMMANDS] + ["check"])
-        if how == "fails":
-            self.write("fail-" + failing, "")
-        code = self.run("run", "release.lua", *["--yes"] * (how != "waits"),
-                        kill_at=str(self.random.randint(8, 12 * len(self.steps) + 8)) if how == "killed" else None)
-        (self.folder / f"fail-{failing}").unlink(missing_ok=True)
+        commands = [COMMANDS[name] for name in self.steps if name in COMMANDS]
+        how = self.random.choice(("waits", "fail", "fail", "kill at a record", *["kill"] * bool(commands),
+                                  *["kill at the delete"] * 2 * ("container" in self.steps)))
+        failing = self.random.choice(commands + ["check"] * (how != "kill"))
+        fault = self.folder / f"{how}-{failing}"
+        fault.touch()
+        if how == "kill at the delete":
+            self.engine.after_delete = lambda: self.child.kill()
+        record = str(self.random.randint(8, 12 * len(self.steps) + 8)) if how == "kill at a record" else None
+        code = self.run("run", "release.lua", *["--yes"] * (how != "waits"), kill_at=record)
+        fault.unlink()
+        self.engine.after_delete = lambda: None
         if code == 0 or self.run("show", "--json", "last") or json.loads(self.output)["state"] == "done":
             return False
         self.id = json.loads(self.output)["run"]
-        self.changed = {name for name in self.steps if self.read(name) != "old" or how == "fails" and name == failing}
+        self.changed = {name for name in self.steps if self.read(name) != "old"
+                        or how in ("fail", "kill") and name == failing or name == "container" and self.engine.deleted}
         # After a kill, the next change may be recorded, and not sent.
-        self.doubtful = set([name for name in self.steps if name not in self.changed][:code == KILLED])
-        self.may_lack_command = code == KILLED and self.read("object") is None
+        self.doubtful = set([name for name in self.steps if name not in self.changed][:bool(record)])
+        # The steps that have deleted something, and may have been killed before their command.
+        self.before_command = {name for name in {"object", "container"} & (self.changed | self.doubtful)
+                               if how.startswith("kill at") and self.read(name) != self.release}
         return True
 
     def outcomes(self, conflicts, otherwise):
@@ -122,6 +144,8 @@ class Incident:
         self.has_later_change = True
 
     def meanwhile(self):
+        if self.random.random() < 0.5:
+            self.engine.create()
         event = self.random.choice(("nothing", "publish", "file job", "command job", "hotfix", "replace"))
         if event == "publish" and not self.doubtful:
             self.write("published", "second")
@@ -133,6 +157,7 @@ class Incident:
             self.neighbour(self.hotfix, f'machine.write_file("{self.hotfix}", "hotfix")')
         elif event == "replace" and self.is_locked() and not self.doubtful and self.read("object"):
             self.write("published", "second")
+            self.engine.create()
             code = self.run("run", "release.lua", "--yes", "--if-locked", "replace:" + self.id)
             self.expect(code, {0}, "the new release")
             self.replaced, self.changed = self.changed, set(self.steps)
@@ -147,13 +172,17 @@ class Incident:
     def finish(self):
         rolls_back = self.replaced or self.changed and self.random.random() < 0.5
         code = self.run("resume", self.id, "--yes", *["--rollback"] * bool(rolls_back))
+        # Deleting a container is not repeatable, so a lost answer is a reason to ask. Both answers must end the run.
+        if code == 3 and not rolls_back and "container" in self.before_command:
+            answer = self.random.choice(("retry", "skip")) if self.engine.deleted else "retry"
+            code = self.run("resume", self.id, "--yes", "--in-doubt", answer)
+        check(self.replaced or len(self.engine.deleted) < 2, "lost change", "the newer container is deleted")
         if rolls_back:
             # Before its first undo, a rollback expects a command from the undo of each step that has sent one.
-            commands = {"schema", "object"} if self.has_later_change else set()
-            wanted = self.outcomes(lambda sent: self.hotfix in sent or commands & sent,
-                                   lambda sent: 7 if self.is_left(sent) else 0)
-            if self.may_lack_command and self.hotfix not in self.changed and "schema" not in self.changed:
-                wanted.add(7 if self.is_left(self.changed) else 0)
+            commands = {"schema", "object", "container"} if self.has_later_change else set()
+            wanted = {code for unsent in (set(), self.before_command) for code in self.outcomes(
+                lambda sent: self.hotfix in sent or commands & sent - unsent,
+                lambda sent: 7 if self.is_left(sent) else 0)}
         else:
             wanted = {5 if self.hotfix else 0}
         if self.hotfix and (not rolls_back or self.hotfix in self.changed):
@@ -163,6 +192,8 @@ class Incident:
             for file in (name, "served") if name == "conf" else (name,):
                 found = self.read(file)
                 check(found == ("old" if rolls_back else self.release), "wrong file", f"{file} is {found}")
+        if code == 0 and not rolls_back and "container" in self.steps:
+            check([self.read("deleted")] == self.engine.deleted, "wrong handle", f"its id is {self.read('deleted')}")
 
     def play(self):
         if self.stop():
@@ -173,8 +204,9 @@ class Incident:
 def main(opshost, first, last):
     faults = collections.Counter()
     for seed in range(int(first), int(last) + 1):
-        with tempfile.TemporaryDirectory(dir="/dev/shm" if os.access("/dev/shm", os.W_OK) else None) as folder:
-            incident = Incident(seed, os.path.abspath(opshost), folder)
+        with (tempfile.TemporaryDirectory(dir="/dev/shm" if os.access("/dev/shm", os.W_OK) else "/tmp") as folder,
+              Engine(f"{folder}/docker.sock") as engine):  # The path of a socket must be short.
+            incident = Incident(seed, os.path.abspath(opshost), folder, engine)
             try:
                 incident.play()
             except Fault as fault:
