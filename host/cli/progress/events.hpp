@@ -1,5 +1,5 @@
 #pragma once
-// Events of a run for programs, a line of JSON each. `opshost help runs` documents them.
+// Events of a run for programs, a line of JSON each. `opshost help events` documents them.
 #include <memory>
 #include <string>
 

@@ -158,7 +158,7 @@ local function lines_of(run)
   end))
   section("generated secrets", run:secret_files())
   for _, title in ipairs { "still in effect", "pending clean-ups" } do
-    section(title, text.map(run.owed, function(cleanup)
+    section(run.abandoned and title .. " when it was abandoned" or title, text.map(run.owed, function(cleanup)
       local block = step_kind.left_block(cleanup.path)
       return (block ~= nil) == (title == "still in effect")
         and text.join(": ", block or cleanup.path, cleanup.error and Run.error_text(cleanup.error))

@@ -131,8 +131,11 @@ local function settle_unconfirmed(path, options, is_reached)
     native.record_value("answer", { path = path, kind = "manual", text = options.text, by = "its `done`",
       no_return = frames.no_return() }, options.answer)
   elseif run.rolls_back then
-    native.warn(('the task "%s" was ordered but not confirmed. If somebody has begun it, undo it first: %s')
-      :format(path, options.undo))
+    local finding = ('the task "%s" was ordered but not confirmed. If somebody has begun it, undo it first: %s')
+      :format(path, options.undo)
+    -- The operator has to see it before the undos, and not only in the last lines.
+    native.warn(finding)
+    if not native.is_plan() then native.internal("journal/left").set("ordered_task", finding, path) end
   end
 end
 

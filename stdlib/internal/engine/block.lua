@@ -102,15 +102,6 @@ function Block:finish_leaving()
     native.to_error(failure).message))
 end
 
---- A crashed service may be the very reason for this run, or a server that must stay down.
----@return boolean
-function Block:asks_to_start()
-  return doubt.halt { path = self.path, key = self:crash_question_key(), frame = self.frame,
-    text = ('The service %s has failed before the block "%s".\n'):format(self.options.service, self.path),
-    choices = { "start", "keep" }, in_tests = "keep",
-    meanings = { start = "start it at the end of the block", keep = "it stays stopped" } } == "start"
-end
-
 --- For a state that this run has found, and has not made its own: a run of another state directory may have set it.
 ---@param has_body_ended boolean
 function Block:check_foreign_owner(has_body_ended)
@@ -131,7 +122,7 @@ function Block:enter()
   self.is_found_ended = needs_further_round and self.options.active ~= nil and not self:half_left_round()
   if round then points.call("before_enter", self, round) end
   local is_first_visit = run.mode == "run" and not round and not self:rounds()[1]
-  if is_first_visit and self:has_crashed() and self:asks_to_start() then self:adopt() end
+  if is_first_visit and self:has_crashed() and doubt.halt(self:found_question()) == "end" then self:adopt() end
   if is_first_visit then self:check_foreign_owner(false) end
   self.is_foreign = not round and not self:open_rounds()[1]
   if self.is_foreign and run.mode == "rollback" then self:check_foreign_owner(true) end

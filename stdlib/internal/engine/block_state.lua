@@ -281,9 +281,25 @@ end
 ---@return procedure.Round?
 function Block:round_to_finish() return not self.options.verify_after_leave and self:half_left_round() or nil end
 
---- The key of the question about a service that a run finds crashed.
+--- What ends the state.
 ---@return string
-function Block:crash_question_key() return self.path .. " (failed)" end
+function Block:ending()
+  return self.options.service and "start the service " .. self.options.service or "end that state"
+end
+
+--- The question about a state that is in effect without this run. A crashed service may be the very reason for the run,
+--- or a server that must stay down.
+---@return procedure.Asked
+function Block:found_question()
+  local rounds = #self:rounds()
+  local shown = rounds == 0
+    and ('The service %s has failed before the block "%s".\n'):format(self.options.service, self.path)
+    or ('The run had left "%s", but that state is in effect again. Somebody may have set it on purpose, or the'
+      .. " service may have crashed.\n"):format(self.path)
+  return native.internal("operator/questions/doubt").about("found", { path = self.path, frame = self.frame,
+    attempt = rounds > 0 and rounds or nil, text = shown, choices = { "end", "keep" }, in_tests = "keep",
+    meanings = { ["end"] = ("nobody needs that state: %s at the end of the block"):format(self:ending()) } })
+end
 
 --- A clean-up or a block inside it that is pending, and so keeps it in effect: a stopped service, for example. Skipped
 --- hosts do not count, and nothing keeps a block with on_failure = "leave".

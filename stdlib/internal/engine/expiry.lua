@@ -81,10 +81,9 @@ end
 function expiry.confirm_undos(block)
   if not expiry.is_recorded(block) then return end
   if not text.map(block:sent_undos(), function(undo) return undo.attempted > last_entry(block) end)[1] then return end
-  doubt.halt { path = block.path, key = doubt.key(block.path, last_entry(block), "ended in the rollback"),
+  doubt.ask("unverified", { path = block.path, record = last_entry(block),
     text = ('The state of "%s" has ended before its `verify` had passed, and may have reverted the undos inside it.\n')
-      :format(block.path), frame = block.frame, choices = { "continue" }, in_tests = "continue",
-    meanings = { continue = "you have checked that the undos still hold" } }
+      :format(block.path), frame = block.frame, choices = { "continue" }, in_tests = "continue" })
 end
 
 --- Call it in a resume before a body that has returned. True: the block is entered again, and the body is repeated.
@@ -93,12 +92,11 @@ end
 function expiry.asks_to_repeat(block)
   if not applies(block) then return false end
   if not expiry.is_recorded(block) and (is_being_left(block) or not has_ended(block)) then return false end
-  local answer = doubt.halt { path = block.path, key = doubt.key(block.path, last_entry(block), "ended"),
+  local answer = doubt.ask("outdated", { path = block.path, record = last_entry(block),
     text = ('The state of "%s" has ended before its `verify` had passed, and may have reverted the work inside it.\n')
-      :format(block.path), frame = block.frame, choices = { "repeat", "continue" }, in_tests = "continue",
-    meanings = { ["repeat"] = "enter the block again, and repeat its body",
-      continue = "you have checked that its work still holds: verify without the state" } }
-  block.needs_no_state = answer == "continue"
+      :format(block.path), frame = block.frame, choices = { "repeat", "keep" }, in_tests = "keep",
+    meanings = { ["repeat"] = "enter the block again, and repeat its body" } })
+  block.needs_no_state = answer == "keep"
   if block.needs_no_state then return false end
   notes.repeated_body(block.path):set()
   block:set_phase("working")

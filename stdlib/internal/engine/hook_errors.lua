@@ -54,9 +54,8 @@ end
 --- The library has gone past the hook's step, so the hook cannot run again.
 ---@param one procedure.HookError
 local function ask(one)
-  doubt.halt { path = one.path, key = one.path .. " (hook)@1", choices = { "continue" }, in_tests = "continue",
-    text = ('The hook "%s" has failed, and does not run again: %s\n'):format(one.path, one.message),
-    meanings = { continue = "you have checked or done by hand what the hook was for" } }
+  doubt.ask("hook", { path = one.path, choices = { "skip" }, in_tests = "skip",
+    text = ('The hook "%s" has failed, and does not run again: %s\n'):format(one.path, one.message) })
   notes.accepted_hook_error(one.path):set()
 end
 

@@ -44,11 +44,11 @@ function late_hooks.is_added(key, kind) return not original(key, kind):read() en
 ---@return boolean runs
 function late_hooks.ask(key, kind, place, can_run)
   local hook = (key == "begin" or key == "end") and key or kind .. " " .. key
-  local question = { path = "site: " .. hook, key = ("site: %s (late)@%d"):format(hook, can_run and 1 or 2),
-    text = ('The run has passed %s without the hook "%s", which %s has now.\n'):format(place, hook, file.path),
-    choices = can_run and { "start", "skip" } or { "skip" }, in_tests = "skip",
-    meanings = { start = "run the hook now, although the run has made later changes",
-      skip = "leave the hook out where the run has passed; it runs at later places" } }
+  -- `start` for one place must not meet the question about a place where the hook cannot run.
+  local question = doubt.about("hook", { path = "site: " .. hook, attempt = not can_run and 2 or nil,
+    text = ('The run has passed %s without the hook "%s", which %s has now. It runs at later places.\n')
+      :format(place, hook, file.path),
+    choices = can_run and { "start", "skip" } or { "skip" }, in_tests = "skip" })
   answers[question.key] = answers[question.key] or doubt.halt(question)
   return answers[question.key] == "start"
 end

@@ -2,13 +2,11 @@
 -- host/runtime/journal/run_state.cpp refuses a rollback once one of them may have sent a change.
 local native = ...
 
-local doubt = native.internal("operator/questions/doubt")
 local run = native.internal("process/run")
 local frames = native.internal("process/frame")
 local rejected = native.internal("journal/rejected")
 local skips = native.internal("operator/questions/skips")
 local step_kind = native.internal("step_kind")
-local text = native.internal("front/text")
 
 ---@class procedure.DoubtfulPassage
 ---@field path string  of a block or a clean-up
@@ -152,18 +150,6 @@ function no_return.note_cleanup(path, point)
   if not record or not record.changed then return end
   table.insert(no_return.doubtful, { path = path, frame = frames.current(), point = point, record = record.attempted,
     what = ('the clean-up "%s" has run'):format(path) })
-end
-
---- The questions before a rollback that may pass a point.
----@return procedure.Asked[]
-function no_return.questions()
-  return text.map(native.rolling_back() and {} or no_return.doubtful, function(one)
-    return { path = one.path, key = doubt.key(one.path, one.record, "no return"),
-      text = ("The run had reached the point of no return %s. It then failed, and %s. A rollback would discard what has"
-        .. " happened since.\n"):format(one.point, one.what),
-      choices = { "continue" }, in_tests = "continue", frame = one.frame,
-      meanings = { continue = "you have checked that nothing is lost: roll back" } }
-  end)
 end
 
 return no_return

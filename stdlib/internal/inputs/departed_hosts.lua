@@ -4,7 +4,6 @@ local native = ...
 
 local answers = native.internal("operator/questions/answers")
 local chosen = native.internal("inventory/chosen")
-local doubt = native.internal("operator/questions/doubt")
 local edits = native.internal("inputs/edits")
 local frames = native.internal("process/frame")
 local run = native.internal("process/run")
@@ -47,11 +46,10 @@ function departed_hosts.confirm(names, are_items)
   if edits.are_accepted then
     native.warn("the run continues on these hosts, which have left the inventory: " .. hosts)
   else
-    local leave_out = ("To leave them out: %s\n"):format(answers.line_without(departed))
-    doubt.halt { path = departed[1], key = ("%s (inventory)@%s"):format(departed[1], native.sha256(hosts):sub(1, 4)),
-      text = ("These hosts have left the inventory since the run began, and the run has work left there: %s\n%s")
-        :format(hosts, are_items and not frames.current().forbid_skips and leave_out or ""),
-      choices = { "continue" }, in_tests = "continue", meanings = { continue = "change them anyway" } }
+    local leave_out = ("\nTo leave them out: %s"):format(answers.line_without(departed))
+    local refusal = edits.confirm(("These hosts have left the inventory since the run began, and the run has work left"
+      .. " there: %s%s"):format(hosts, are_items and not frames.current().forbid_skips and leave_out or ""))
+    if refusal then run.abort(refusal) end
   end
   for _, name in ipairs(departed) do is_departed[name] = nil end
 end

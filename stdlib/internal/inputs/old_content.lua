@@ -46,19 +46,12 @@ end
 
 --- Returns the error that ends the resume; nil: the operator has accepted the edits.
 ---@param steps inputs.OldStep[]
----@param ask fun(question: string): boolean?  nil: there is no terminal
+---@param ask (fun(question: string): boolean?)?  see edits.confirm
 ---@return table?
 function old_content.ask(steps, ask)
   local message = "These inputs have changed after finished steps had used them:\n" .. listing(steps, MOST_LISTED)
     .. "\nA resume applies your edit only where the step's handler is unfinished. The other steps need a new run."
-  local answer, fields = ask(message .. "\nResume with the edited inputs?"), { detail = { edited_inputs = true } }
-  if answer == nil then
-    fields.detail.option = "--edited"
-    return native.new_error("answer.needed", message
-      .. "\nThere is no terminal to confirm this; restore the inputs, or resume with --edited", fields)
-  end
-  edits.are_accepted = answer
-  return not answer and native.new_error("procedure.refused", "not resumed with edited inputs", fields) or nil
+  return edits.confirm(message, ask)
 end
 
 ---@param ready ensure.Ready
@@ -83,13 +76,6 @@ function old_content.add(ready, is_repeated)
   if edits.are_accepted then old_content.confirm() end
 end
 
----@param question string
----@return boolean?
-local function ask_in_run(question)
-  if not native.has_terminal() then return nil end
-  return native.internal("operator/questions/question").choose_at_terminal(question, { "yes", "no" }) == "yes"
-end
-
 --- Ends the whole run, unless the operator accepts the edits. An error would count as the failure of one item.
 function old_content.confirm()
   if accepted_count == #outdated then return end
@@ -99,7 +85,7 @@ function old_content.confirm()
     return not acceptance(ready):read() and ready
   end)
   if new[1] and not edits.are_accepted and not run.aborted then
-    local _, failure = native.pcall(turns.take, turns, "", what, old_content.ask, text.map(new, entry_of), ask_in_run)
+    local _, failure = native.pcall(turns.take, turns, "", what, old_content.ask, text.map(new, entry_of))
     if native.is_stop(failure) then error(failure, 0) end
     if failure then run.refuse("the inputs of the run have changed", failure) end
   end

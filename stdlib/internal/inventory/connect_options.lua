@@ -218,6 +218,18 @@ function inventory_host.accepts(connect, field, make, servers_of)
   end
 end
 
+--- Connects to a host that the inventory has made the route to a server. The script does not know that, so its `uses`
+--- need no ssh.
+---@param options table  of ssh.connect
+---@return any
+function inventory_host.connect_route(options)
+  native.push_scope { uses = false }
+  local ok, result = native.pcall(native.globals.require("ssh").connect, options)
+  native.pop_scope()
+  if not ok then error(result, 0) end
+  return result
+end
+
 --- True if the host is this machine according to the inventory, so that ssh is not used.
 function inventory_host.is_this_machine(host)
   local connection = rawget(host.vars, "ansible_connection")

@@ -1,5 +1,9 @@
 -- What a stopped run has to ask, and which answers are valid. These functions only compute. The resume, the failure
 -- report and `show` all use them, so a printed command fits the question that the resume will have.
+local native = ...
+
+local kinds = native.internal("journal/question_kinds")
+
 local decision = {}
 
 --- A step or an undo, as the journal shows it.
@@ -51,11 +55,10 @@ local UNFINISHED = "has a change that is not repeatable, and that has failed or 
 ---@return boolean
 function decision.is_plain(question) return question.state == CUT_OFF or question.state == UNFINISHED end
 
---- The questions about a whole function. --in-doubt answers only the first two, so that "send it again" for a change
+--- The questions about a whole function. --in-doubt answers only the first, so that "send it again" for a change
 --- in doubt never repeats a finished step.
 local WHOLE = {
   ["cut off"] = { option = "in_doubt", skip = "treat it as done", state = CUT_OFF },
-  vanished = { option = "in_doubt", skip = "treat that object as created", state = CUT_OFF },
   reopened = { option = "reopened", skip = "it is still done",
     state = "was done, but a clean-up ran since and may have undone it. It sent" },
   reverted = { option = "reopened", skip = "leave the target as it is",
@@ -70,32 +73,14 @@ local WHOLE = {
       .. " before the step. It sent" },
 }
 
----@param path string
----@param number integer|string
----@param kind string?
----@return string
-function decision.key(path, number, kind)
-  return ("%s%s@%s"):format(path, kind and " (" .. kind .. ")" or "", number)
-end
-
---- The key of a question that a record of the journal has caused. Until the run's first answer or resume, no question
---- of that name can have been answered or outdated, so the name is enough.
----@param path string
----@param record integer
----@param kind string
----@param numbered notes.Record?  the mark `numbered_keys`
----@return string
-function decision.key_of_record(path, record, kind, numbered)
-  if numbered and record > (numbered.record or numbered.n) then return decision.key(path, record, kind) end
-  return ("%s (%s)"):format(path, kind)
-end
+decision.key = kinds.key
 
 ---@param kind string  a key of WHOLE
 ---@param step { path: string, sent: integer }
 ---@return procedure.OpenQuestion
 function decision.about_whole(kind, step)
   local whole = WHOLE[kind]
-  return { path = step.path, key = decision.key(step.path, step.sent, kind ~= "cut off" and kind or nil),
+  return { path = step.path, key = decision.key(step.path, step.sent, kind ~= "cut off" and "reopened" or nil),
     option = whole.option, is_whole = true, state = whole.state,
     choices = kind == "not repeated" and { "skip" } or { "retry", "skip" },
     meanings = { retry = "send it again", skip = whole.skip } }
@@ -204,11 +189,11 @@ end
 --- The question before a rollback or `opshost cleanup` leaves a failed block that has no `verify`.
 ---@param path string  of the block
 ---@param attempted integer  the record of the last attempt in its body
----@param numbered notes.Record?  see key_of_record
+---@param numbered notes.Record?  the mark `numbered_keys`
 ---@return procedure.OpenQuestion
 function decision.about_block(path, attempted, numbered)
-  return { path = path, key = decision.key_of_record(path, attempted, "unverified", numbered), option = "in_doubt",
-    choices = { "continue" }, meanings = { continue = "you have checked it: run `leave`" } }
+  return kinds.question("unverified", { path = path, record = attempted, option = "in_doubt",
+    choices = { "continue" } }, numbered)
 end
 
 --- A failed block that has no `verify` before its `leave`.
@@ -216,7 +201,7 @@ end
 ---@field path string
 ---@field attempted integer  the record of the last attempt in its body
 ---@field attempted_with_undos integer
----@field numbered notes.Record?  see key_of_record
+---@field numbered notes.Record?  the mark `numbered_keys`
 ---@field is_verified_in_rollback boolean?  it has a `verify` after its `leave`, which is enough once the undos have run
 
 --- A stopped run.

@@ -6,7 +6,7 @@ local step_kind = native.internal("step_kind")
 local text = native.internal("front/text")
 
 ---@alias history.FindingKind "old_content"|"old_variables"|"due_handlers"|"earlier_handlers"|"loaded_files"
----|"unsure_handler"
+---|"unsure_handler"|"old_results"|"ordered_task"
 
 ---@class history.Left
 ---@field kind history.FindingKind|"not_undone"|"not_restored"|"by_hand"|"skipped"
@@ -35,12 +35,14 @@ function left.set(kind, what, path)
   end
 end
 
---- A rollback cures what a forward run has left, and only a rollback has `loaded_files`.
+local OF_ROLLBACK = { loaded_files = true, ordered_task = true }
+
+--- A rollback cures what a forward run has left.
 ---@param run history.Run
 ---@return history.Left[]
 function left.findings(run)
   return text.map(notes.finding:values_in(run), function(one)
-    return one.what and (one.kind == "loaded_files") == run.is_bound_to_rollback and one
+    return one.what and (OF_ROLLBACK[one.kind] == true) == run.is_bound_to_rollback and one
   end)
 end
 

@@ -25,17 +25,15 @@ local FINISHED = { done = true, rolled_back = true, abandoned = true }
 ---@param query history.Query
 ---@return fun(): procedure.OtherRun?
 local function other_runs(query)
-  local own = run.mode ~= "plan" and native.run_folder().id
-  -- After a move to another checkout, the procedure has several names.
-  query.procedures = not run.checkout and { run.definition.name } or nil
+  local own = run.mode ~= "plan" and native.run_folder()
+  local start = own and native.run_summary(own).start or { procedure = run.definition.name }
   local hosts = text.keys(run.targets)
   query.target = #hosts == 1 and hosts[1] or nil
   local next_folder = index.each(query)
   return function()
     for folder in next_folder do
-      local summary = folder.id ~= own and index.summary(folder)
-      local procedure = summary and summary.start.procedure
-      local is_same = summary and (run.checkout and run.checkout.here(procedure) or procedure) == run.definition.name
+      local summary = not (own and folder.id == own.id) and index.summary(folder)
+      local is_same = summary and native.internal("journal/footprint").relation(start, summary.start) == "same"
       local targets = summary and is_same and summary.start.targets or {}
       if summary and is_same and (not hosts[1] or text.any(targets, function(name) return run.targets[name] end)) then
         return { folder = folder, unfinished = summary.unfinished, is_abandoned = summary.state == "abandoned",

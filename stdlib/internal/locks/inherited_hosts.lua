@@ -1,9 +1,8 @@
 -- The hosts that a replaced run has left out of service count against `serial` of the run that replaces it.
 local native = ...
 
-local answers = native.internal("operator/questions/answers")
-local doubt = native.internal("operator/questions/doubt")
 local held = native.internal("process/held_locks")
+local hosts_out = native.internal("operator/questions/hosts_out")
 local text = native.internal("front/text")
 
 --- The hosts of ctx:rolling that are being worked on.
@@ -24,19 +23,18 @@ local function others_out(loop)
   end))
 end
 
---- The line with the safe way on; empty: the procedure allows no skips, or the host has had its turn.
+--- The hosts that have their turn between the batch and this host; none, if it has had its turn.
 ---@param loop table  its frame
 ---@param host string
----@return string
-local function how_to_begin_with(loop, host)
-  local skips, is_ahead = {}, false
+---@return string[]
+local function hosts_before(loop, host)
+  local names, is_ahead = {}, false
   for _, name in ipairs(loop.batch.all) do
     is_ahead = is_ahead or name == loop.batch.names[1]
     if name == host then break end
-    skips[#skips + 1] = is_ahead and name or nil
+    names[#names + 1] = is_ahead and name or nil
   end
-  if not skips[1] or loop.forbid_skips then return "" end
-  return ("To finish %s first, and the others with a further resume: %s\n"):format(host, answers.line_without(skips))
+  return names
 end
 
 --- Call it before a block is entered. Asks if more hosts would be out than `serial` allows.
@@ -48,10 +46,6 @@ return function(block)
   local loop = item.parent
   local out = others_out(loop)
   if #out + #loop.batch.names <= loop.batch.size or not out[1] then return end
-  local hosts = table.concat(out, ", ")
-  doubt.halt { path = block.path, key = ("%s (serial)@%s"):format(out[1], native.sha256(hosts):sub(1, 4)),
-    text = ('The replaced run has left %s out of service. With "%s", more hosts would be out than `serial` allows'
-      .. " (%d).\n%s"):format(hosts, block.path, loop.batch.size, how_to_begin_with(loop, out[1])),
-    choices = { "continue" }, in_tests = "continue",
-    meanings = { continue = "the other hosts can carry the load: take this one out too" } }
+  local cause = ("The replaced run has left %s out of service."):format(table.concat(out, ", "))
+  hosts_out.confirm(block, out, cause, hosts_before(loop, out[1]))
 end

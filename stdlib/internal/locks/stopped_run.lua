@@ -13,6 +13,7 @@ local lock_answer = native.internal("locks/other_runs/answer")
 local notes = native.internal("journal/notes")
 local run = native.internal("process/run")
 local Run = native.internal("journal/run")
+local step_kind = native.internal("step_kind")
 local text = native.internal("front/text")
 
 ---@class procedure.Holder
@@ -27,17 +28,36 @@ local text = native.internal("front/text")
 
 local stopped_run = {}
 
+local MOST_NAMED = 3
+
 --- The runtime's own functions belong to no module, and a step may meet the lock of a subject.
 local OWN_USES = { uses = { [""] = "observe" } }
+
+--- The steps whose undos a replacement gives up: all but those on paths (rollback/replaced_runs.lua).
+---@param old history.Run
+---@return string[]
+local function lost_undos(old)
+  local has_backup, is_handler = {}, {}
+  for _, backup in ipairs(old:backups()) do has_backup[backup.step] = true end
+  for _, record in pairs(old.last_record) do
+    for _, path in ipairs(record.handlers or {}) do is_handler[path] = true end
+  end
+  return text.map(old.steps, function(step)
+    local is_open = step.changed and step.has_undo and not step.undone and step_kind.is_of_script(step)
+    return is_open and not has_backup[step.path] and not is_handler[step_kind.first_round(step.path)] and step.path
+  end)
+end
 
 ---@param answer string
 ---@param old history.Run
 ---@return string
 local function meaning_of(answer, old)
   if answer == "beside" then return "run beside it, and resume it later" end
-  local block = inherited.blocks(old)[1]
-  if not block then return "run its pending clean-ups, abandon it, and start in its place" end
-  return ('abandon it, and start in its place with "%s" still in effect'):format(native.printable(block))
+  local block, lost = inherited.blocks(old)[1], lost_undos(old)
+  local meaning = not block and "run its pending clean-ups, abandon it, and start in its place"
+    or ('abandon it, and start in its place with "%s" still in effect'):format(native.printable(block))
+  return text.join(" ", meaning,
+    lost[1] and ("(no rollback can then undo %s)"):format(native.printable(text.quoted(lost, MOST_NAMED))))
 end
 
 ---@param id string
@@ -115,7 +135,7 @@ end
 ---@return string
 local function describe(holder)
   local old = holder.old
-  local left_block = native.internal("step_kind").left_block
+  local left_block = step_kind.left_block
   local blocks = text.map(old.owed, function(cleanup) return left_block(cleanup.path) end)
   local owed = text.map(old.owed, function(cleanup) return not left_block(cleanup.path) and cleanup.path end)
   local has_ended = old.state == "done" or old.state == "rolled_back"

@@ -3,6 +3,7 @@
 local native = ...
 
 local command = native.internal("operator/command")
+local decision = native.internal("journal/decision")
 local notes = native.internal("journal/notes")
 local offers = native.internal("operator/offers")
 local open_questions = native.internal("operator/open_questions")
@@ -262,6 +263,32 @@ local function after_unplanned_change(run)
     meant(command.with(resume, "--without-plan", true), "or", "continue without a plan, and without a review") }
 end
 
+--- The way past one of the script's own steps that has failed in two processes in a row, and asks nothing. The
+--- operator may have done its work by hand, so that it can no longer succeed.
+---@param run history.Run
+---@param resume history.Command
+---@return history.Command?
+local function past_stuck_step(run, resume)
+  local last, before = run.sessions[#run.sessions], run.sessions[#run.sessions - 1]
+  local has_failed_in = { [last] = {}, [before or false] = {} }
+  for _, record in ipairs(run:records_of("end")) do
+    local paths = record.state == "failed" and has_failed_in[record.session]
+    if paths then paths[record.path] = true end
+  end
+  local stuck = text.map(run.steps, function(step)
+    local is_stuck = has_failed_in[last][step.path] and has_failed_in[before or false][step.path]
+    local record = is_stuck and step_kind.is_of_script(step) and run.last_record[step.path]
+    -- A ready step and the steps of a built-in library see by themselves that their work is done.
+    local is_own = record and not record.subjects and not text.starts(record.at or "", "scripts/")
+    return is_own and not step.finished and step.changes[1] and step
+  end)
+  if not stuck[1] or stuck[2] then return nil end
+  local sent = text.map(stuck[1].changes, function(id) return run.change[id].sent end)
+  local answer = command.answer(decision.key(stuck[1].path, #sent), "skip-rest")
+  return command.but(command.plus(resume, { answer }), { is_answer = true, is_by_hand = true,
+    purpose = { text = ('or, if you have done all of "%s" by hand'):format(stuck[1].path) } })
+end
+
 --- The commands for a person. Programs do not get the answers, because they would run them unchecked.
 ---@param run history.Run
 ---@param failure table?  default: that of the last process
@@ -299,6 +326,9 @@ function next_commands.for_people(run, failure)
     -- These commands do not name their answers, so they must not decide about a change whose result is unknown.
     local has_doubt = text.map(base and asked or open.resume, function(one) return not one.has_failed end)[1]
     leading = after_unvisited_steps(run, has_doubt and first or leading[1])
+  end
+  if first.action == "resume" and not leading[1].is_answer then
+    leading[#leading + 1] = past_stuck_step(run, leading[1])
   end
   local inventory = run.start.inventory and run.start.inventory.file
   if inventory and text.map(codes, function(code) return OF_LOGIN[code] end)[1] then

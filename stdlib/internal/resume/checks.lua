@@ -206,12 +206,10 @@ end
 ---@param may_be_own_work boolean?  a change in doubt may have made it false
 ---@return boolean  false: the operator wants another check
 function checks.ask(check, seen, reason, may_be_own_work)
-  return doubt.halt { path = check.path, key = doubt.key(check.path, check.passed, "check"),
+  return doubt.ask("check", { path = check.path, record = check.passed,
     text = ('The %s "%s" no longer holds%s.\n%s\n'):format(check.noun, check.path,
       seen == nil and "" or "; seen: " .. native.seen_in_error(seen), reason),
-    choices = { "again", "continue" }, in_tests = may_be_own_work and "continue" or nil,
-    meanings = { again = "you have made it true: check again", continue = "continue although it does not hold" },
-  } == "continue"
+    choices = { "again", "continue" }, in_tests = may_be_own_work and "continue" or nil }) == "continue"
 end
 
 --- What the change after a check means for it.

@@ -2,10 +2,8 @@
 -- the end. Any other finished step needs a confirmation: under a new name it would make its changes a second time.
 local native = ...
 
-local Turns = native.internal("turns")
 local abandon_advice = native.internal("operator/abandon_advice")
-local answers = native.internal("operator/questions/answers")
-local command = native.internal("operator/command")
+local doubt = native.internal("operator/questions/doubt")
 local dropped = native.internal("resume/dropped_steps")
 local frames = native.internal("process/frame")
 local handler_rounds = native.internal("journal/handler_rounds")
@@ -31,9 +29,6 @@ local by_parent
 --- The result of has_lost_name for those steps.
 ---@type table<procedure.RecordedStep, boolean?>
 local is_nameless = {}
---- The operator has confirmed at the terminal, which also covers the other hosts.
-local is_confirmed = false
-local turns = Turns.new()
 
 ---@param step procedure.RecordedStep
 ---@return boolean
@@ -56,50 +51,37 @@ local function needs_confirmation(step)
     and not notes.dropped_step(step.path):read()
 end
 
---- Returns the error that ends the resume; nil: the operator has confirmed.
----@param steps procedure.RecordedStep[]
----@param frame table
----@return table?
-local function ask(steps, frame)
-  local message = "these steps have made changes, but the edited script has not reached them:"
-    .. text.listing(text.map(steps, function(step) return step.path end), MOST_NAMED)
-    .. "\nIf you have renamed such a step, restore its name: under a new name it runs again."
-  if frame.forbid_skips then
-    return native.new_error("procedure.refused", ("%s\nThe procedure allows no skips: %s. Restore the steps, and resume"
-      .. " with --edited. Or finish the work by hand. %s afterwards")
-      :format(message, frame.forbid_skips, abandon_advice.sentence()))
-  end
-  -- One answer covers the step of that name on all hosts.
-  local keys = text.unique(text.map(steps, function(step) return step.name .. " (dropped)" end))
-  local missing_options = text.map(keys, function(key)
-    return answers.given(key) ~= "continue" and command.answer(key, "continue")
+--- One question covers the steps that the same line of the script has made, on all hosts.
+---@param step procedure.RecordedStep
+---@return procedure.Asked
+local function question_about(step)
+  local alike = text.map(dropped.changed, function(other)
+    local is_of_same_line = other.at == step.at and (other.name == step.name or check.has_lost_name(other))
+    return is_of_same_line and other
   end)
-  if is_confirmed or not missing_options[1] then return nil end
-  if not native.has_terminal() then
-    return native.new_error("answer.needed", ("%s\nThere is no terminal to confirm this. If you do, the run continues"
-      .. " without them on all hosts, and their changes stay"):format(message),
-      { detail = { option = command.options_text(missing_options) } })
-  end
-  is_confirmed = native.internal("operator/questions/question").choose_at_terminal(text.capitalized(message)
-    .. "\nContinue without them, on all hosts? Their changes stay.", { "continue", "stop" }) == "continue"
-  return not is_confirmed and native.new_error("procedure.refused", "not resumed without the steps that the edited"
-    .. " script no longer reaches") or nil
-end
-
---- Ends the whole run if question(...) returns an error. Raising that would count as the failure of one item.
----@param question fun(...): table?
----@param ... any
-local function abort_unless_confirmed(question, ...)
-  turns:await("", "the answer about the edited script")
-  if run.aborted then error(run.aborted, 0) end
-  local _, failure = frames.catch(turns.take, turns, "", "the answer about the edited script", question, ...)
-  if failure then run.refuse("the edited script needs a confirmation", failure) end
+  local missing = text.map(alike, function(other) return not run.claimed["step:" .. other.path] and other.path end)
+  return doubt.about("not reached", { path = alike[1].path, choices = { "continue" },
+    text = "These steps have made changes, but the edited script has not reached them:" .. text.listing(missing, MOST_NAMED)
+      .. "\nIf you have renamed such a step, restore its name: under a new name it runs again.\n",
+    meanings = { continue = "continue without them, on all hosts; their changes stay" } })
 end
 
 ---@param steps procedure.RecordedStep[]
 ---@param frame table
 local function confirm(steps, frame)
-  if steps[1] then abort_unless_confirmed(ask, steps, frame) end
+  if not steps[1] then return end
+  if frame.forbid_skips then
+    local message = ("%sThe procedure allows no skips: %s. Restore the steps, and resume with --edited. Or finish the"
+      .. " work by hand. %s afterwards"):format(question_about(steps[1]).text:gsub("^T", "t"), frame.forbid_skips,
+      abandon_advice.sentence())
+    run.refuse("the edited script lacks steps", native.new_error("procedure.refused", message))
+  end
+  local questions = {}
+  for _, step in ipairs(steps) do
+    local question = question_about(step)
+    if not text.find(questions, question.key, "key") then table.insert(questions, question) end
+  end
+  native.internal("resume/ask_first").ask(text.map(questions, function(one) return { question = one } end))
   for _, step in ipairs(steps) do notes.dropped_step(step.path):set() end
 end
 
@@ -179,40 +161,6 @@ function check.before_repetition(steps, frame)
   end), frame)
 end
 
---- The operator has accepted that a further host is in a block.
-local accepts_second_host = false
-
----@param block procedure.Block
----@param item table  the frame of its host
----@param other string  the host whose block is in effect
----@return table?
-local function ask_about_second_host(block, item, other)
-  local message = ('the edited script has work for the finished host %s inside "%s", but that block is still in effect'
-    .. " for %s"):format(item.path:match("[^/]*$"), block.name, other)
-  local key = ("%s (beside %s)"):format(block.name, other)
-  local is_given = answers.given(key) == "continue"
-  if is_given and not accepts_second_host then native.warn(message .. "; it now holds for both") end
-  accepts_second_host = accepts_second_host or is_given
-  if accepts_second_host then return nil end
-  local resume = command.with(answers.resume_command(), "--in-doubt", run.options.in_doubt)
-  local prefix = item.path:match("^(.-)[^/]*$")
-  local finished = text.map(dropped.finished_items, function(path)
-    return text.starts(path, prefix) and path:sub(#prefix + 1):match("^[^/]+$")
-  end)
-  local first = (block.frame.forbid_skips or not finished[1]) and ""
-    or ("To finish %s first, and the finished hosts in a further resume:\n  %s\n"):format(other,
-      command.line(command.with(resume, "--skip-host", finished)))
-  if not native.has_terminal() then
-    local both = command.plus(resume, { command.answer(key, "continue") })
-    return native.new_error("answer.needed", ("%s.\n%sTo continue with both hosts in the block:\n  %s\nThere is"
-      .. " no terminal to confirm this"):format(message, first, command.line(both)))
-  end
-  local question = native.internal("operator/questions/question")
-  accepts_second_host = question.choose_at_terminal(("%s.\n%sContinue with both hosts in"
-    .. " the block?"):format(text.capitalized(message), first), { "continue", "stop" }) == "continue"
-  return not accepts_second_host and native.new_error("procedure.refused", message) or nil
-end
-
 --- For a block that has ended, and is entered again. The host at which a ctx:rolling has failed comes later, and
 --- may still be out of its pool: with this one, more hosts would be out than `serial` allows.
 ---@param block procedure.Block
@@ -225,7 +173,12 @@ local function before_reentry(block)
   for _, path in ipairs(native.owed_cleanups()) do
     local other = text.starts(path, prefix) and path:sub(-#inner) == inner and path:sub(#prefix + 1, -#inner - 1)
     if other and not run.claimed["group:" .. prefix .. other] and not skips.hosts[other] then
-      abort_unless_confirmed(ask_about_second_host, block, item, other)
+      local finished = text.map(dropped.finished_items, function(done)
+        return text.starts(done, prefix) and done:sub(#prefix + 1):match("^[^/]+$")
+      end)
+      local cause = ("The edited script has work for the finished host %s, but %s is still out of service.")
+        :format(item.path:match("[^/]*$"), other)
+      native.internal("operator/questions/hosts_out").confirm(block, { other }, cause, finished)
       return
     end
   end

@@ -33,7 +33,9 @@ local function note_step(step, record)
   if step.frame.is_left_out then return end
   local is_finished = record and record.ever_finished
   if not record and skips.has_ended_loop then notes.began_after_skip(step.path):set() end
-  if is_finished and not (step.frame.item_host or step.options.is_handler) and late_work.follows_skip(step.path) then
+  -- A ready step shows by itself whether it wants another state now.
+  local may_be_outdated = not (step.frame.item_host or step.options.is_handler or step.options.is_ready_step)
+  if is_finished and record.changed and may_be_outdated and late_work.follows_skip(step.path) then
     followers[step.path] = true
   end
   if not step.options.subjects then return end
@@ -122,8 +124,10 @@ function late_work.report()
     step.state = native.step_state(step.path) or {}
     text.append(readers, late_readers(step))
   end
-  warn("these steps ran while a host was skipped, and are not repeated. If they used the results of the hosts, they"
-    .. " may be outdated; check them, or start a new run:", not skips.has_pending and text.keys(followers) or {})
+  if next(followers) and not skips.has_pending then
+    native.internal("journal/left").set("old_results", "these steps ran while a host was skipped, and are not repeated."
+      .. " If they used the results of the hosts, start a new run:" .. text.listing(text.keys(followers), MOST_NAMED))
+  end
   local wrong = text.map(ready_steps, overwritten)
   warn("these finished steps were overwritten by an earlier step that ran late; start a new run to apply them again:",
     wrong)

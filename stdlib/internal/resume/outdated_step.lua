@@ -51,7 +51,7 @@ local function question_about(path, record, block, has_goal)
   if record.may_repeat and (not later or expiry.repeated_at(block) > record.attempted) then return nil end
   local risk = later and ('The later step "%s" has sent a change, so running it again may overwrite newer data')
     :format(later) or has_goal and "Its `done` is false now, but it is not repeatable" or "It is not repeatable"
-  return { path = path, key = doubt.key(path, record.ended, "outdated"),
+  return doubt.about("outdated", { path = path, record = record.ended,
     text = ('The step "%s" had finished before "%s" was left, so its result may be outdated. %s. It sent:\n%s')
       :format(path, block.path, risk, native.attempt_text(path)),
     choices = (has_effect or not record.may_repeat and not has_goal) and { "keep", "repeat" } or { "repeat", "keep" },
@@ -59,7 +59,7 @@ local function question_about(path, record, block, has_goal)
     meanings = { ["repeat"] = record.may_repeat
       and "run it again: its source has changed, and nothing has used its result"
       or "send its changes a second time: their effect is lost",
-      keep = "keep its result, without what has changed at its source since" } }
+      keep = "keep its result, without what has changed at its source since" } })
 end
 
 --- The questions that entering this block again will raise. A step with `done` needs the state of the block for it.

@@ -86,10 +86,9 @@ end
 ---@param found procedure.FalseCheck
 ---@return procedure.Asked
 local function question_of(found)
-  return { path = found.name, key = ("%s (%s)@%d"):format(found.name, found.process, next_count(found)),
-    text = protecting.text_of(found):gsub("^t", "T") .. ".\n", frame = found.check.frame,
-    choices = { "again", "continue" }, in_tests = "continue",
-    meanings = { again = "you have made it true: check again", continue = "continue although it does not hold" } }
+  return doubt.about(found.process, { path = found.name, attempt = next_count(found), frame = found.check.frame,
+    text = protecting.text_of(found):gsub("^t", "T") .. ".\n", choices = { "again", "continue" },
+    in_tests = "continue" })
 end
 
 --- The names of the questions that the operator has answered with "continue" in this process.

@@ -117,11 +117,11 @@ end
 ---@return boolean
 local function asks_to_follow(fact, cause, difference, use)
   -- The key has no value: that of a running server may differ in each resume.
-  return doubt.halt { path = fact.path, key = doubt.key(fact.path, fact.last_read, "stale"), frame = fact.frame,
+  return doubt.ask("stale", { path = fact.path, record = fact.last_read, frame = fact.frame,
     text = ('The fact "%s" was read before %s:\n%s\n%s.\n'):format(fact.path, cause, difference, use),
     choices = fact.frame.settled and { "keep" } or { "follow", "keep" }, in_tests = "keep",
     meanings = { follow = "continue with the new value, and repeat the checks after it; undos get the recorded one",
-      keep = "continue with the recorded value: it describes the state before this run's changes" } } == "follow"
+      keep = "continue with the recorded value: it describes the state before this run's changes" } }) == "follow"
 end
 
 --- A finished block is entered again only when one of its steps has to run, so the script has passed the fact by then.
@@ -132,8 +132,9 @@ local function check_passed(fact)
   if cause and difference and asks_to_follow(fact, cause, difference, "The finished steps after it may have used it")
     and not native.is_plan() then
     -- host/cli/run/procedure_run.cpp starts the resume again, which enters the block before it reaches the fact.
+    local key = doubt.about("stale", { path = fact.path, record = fact.last_read, choices = {} }).key
     run.abort(native.new_error("procedure.refused", "the resume starts again, to use the new value",
-      { detail = { continues_with = { ("--answer=%s (stale)@%d=follow"):format(fact.path, fact.last_read) } } }))
+      { detail = { continues_with = { ("--answer=%s=follow"):format(key) } } }))
   end
   if cause then notes.kept_fact(fact.path):set() end
 end

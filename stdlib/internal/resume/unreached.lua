@@ -53,15 +53,13 @@ local function ask(path, group, next_step)
   local step_key = decision.key(path, native.step_state(path).sent)
   local given = doubt.given_for { path = path, key = step_key, choices = { "skip-rest" }, meanings = {} }
   if given then doubt.record_decision(path, given, "--answer") end
-  local answer = given or doubt.halt { path = path, key = doubt.key(path, record.attempted, "not reached"),
-    step_key = step_key,
+  local answer = given or doubt.ask("not reached", { path = path, record = record.attempted, step_key = step_key,
     text = ('The step "%s" has not finished, but the script %s. A value that it reads outside of steps has changed;'
       .. " read such values with ctx:fact. The step sent:\n%s"):format(path,
       next_step and ('goes on to "%s" without it'):format(next_step) or "no longer reaches it",
       native.attempt_text(path)),
     choices = next_step and { "skip-rest", "continue" } or { "skip-rest" },
-    meanings = { ["skip-rest"] = "you have done the rest by hand: treat the whole step as done",
-      continue = "the script will reach the step later" } }
+    meanings = { continue = "the script will reach the step later" } })
   if answer ~= "skip-rest" then return end
   -- The branch that the script no longer takes may have finished steps, too.
   for _, missed in ipairs(text.append(native.unvisited(group), { path })) do notes.not_reached(missed):set() end

@@ -48,10 +48,9 @@ local function ask_if_unused(step, arguments)
     local mark = notes.sent_secret(entry.path)
     if not mark:read() and native.internal("inputs/secret_use").contains(arguments, native.reveal(secret)) then
       if entry.skipped_by then
-        doubt.halt { path = step, key = step .. " (new value)@0", choices = { "continue" },
+        doubt.ask("new value", { path = step, choices = { "continue" },
           text = ('The step "%s" would store the new secret "%s", but "%s" was already done with another value.\n')
-            :format(step, entry.path, entry.skipped_by),
-          meanings = { continue = "the two values may differ" } }
+            :format(step, entry.path, entry.skipped_by) })
       end
       mark:set()
     end

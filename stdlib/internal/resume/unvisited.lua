@@ -3,6 +3,7 @@
 local native = ...
 
 local answers = native.internal("operator/questions/answers")
+local doubt = native.internal("operator/questions/doubt")
 local dropped = native.internal("resume/dropped_steps")
 local frames = native.internal("process/frame")
 local handler_rounds = native.internal("journal/handler_rounds")
@@ -32,7 +33,7 @@ local function check(frame)
     return not is_explained and path
   end)
   if not missing[1] then return end
-  local key = missing[1] .. " (not reached)"
+  local key = doubt.about("not reached", { path = missing[1], choices = { "continue" } }).key
   local may_continue = not frame.forbid_skips and not text.map(missing, leaves_work)[1]
   if may_continue and answers.given(key) == "continue" then
     for _, path in ipairs(missing) do notes.not_reached(path):set() end

@@ -77,7 +77,7 @@ end
 ---@param entries procedure.Undo[]
 ---@return procedure.Asked[]
 local function about_passing(entries)
-  local questions = text.append(no_return.questions(), { irreversible.question(entries) })
+  local questions = { irreversible.question(entries) }
   return text.append(questions, { native.internal("operator/questions/skipped_loops").rollback_question(entries) })
 end
 

@@ -43,28 +43,11 @@ end
 ---@param block procedure.Block
 function found_state.note_entry(block) block.is_found_in_effect = was_left(block) or nil end
 
----@param block procedure.Block
----@return string
-local function ending_of(block)
-  return block.options.service and "start the service " .. block.options.service or "end that state"
-end
-
----@param block procedure.Block
----@return procedure.Asked
-local function question_of(block)
-  return { path = block.path, key = ("%s (found)@%d"):format(block.path, #block:rounds()), frame = block.frame,
-    text = ('The run had left "%s", but that state is in effect again. Somebody may have set it on purpose, or the'
-      .. " service may have crashed.\n"):format(block.path),
-    choices = { "end", "keep" }, in_tests = "keep",
-    meanings = { ["end"] = ("nobody needs that state: %s after the undos"):format(ending_of(block)),
-      keep = "somebody has set it: it stays, and the rollback ends with exit code 7" } }
-end
-
 --- The answer that needs no person; nil: there is none.
 ---@param block procedure.Block
 ---@return "end"|"keep"|nil
 local function known_answer(block)
-  local given = doubt.given_for(question_of(block))
+  local given = doubt.given_for(block:found_question())
   if given then return given end
   -- Only on:stopped can distinguish a crash from a stop.
   local has_failed_to_start = block.is_starting and not block.options.has_crashed
@@ -75,7 +58,7 @@ end
 ---@return procedure.EarlyQuestion?  nil: it needs no answer
 function found_state.early_question(block)
   if not block.is_found_in_effect or known_answer(block) then return nil end
-  return { question = question_of(block) }
+  return { question = block:found_question() }
 end
 
 --- Call it before the rollback leaves the block.
@@ -90,7 +73,7 @@ function found_state.settle(block, postpones)
     block.is_foreign, block.is_found_in_effect = false, nil
     return true
   end
-  local answer = known_answer(block) or not postpones and doubt.halt(question_of(block))
+  local answer = known_answer(block) or not postpones and doubt.halt(block:found_question())
   if answer == "end" then
     block:adopt()
     return true
@@ -99,7 +82,7 @@ function found_state.settle(block, postpones)
   if not answer then return false end
   obstacles.record(block.leave_path, { what = ('"%s"'):format(block.path),
     reason = ("it is in effect again, although the run had left it. Unless somebody has set it on purpose, %s by hand")
-      :format(ending_of(block)) })
+      :format(block:ending()) })
   return true
 end
 
@@ -120,7 +103,7 @@ function found_state.plan(block)
   local answer = known_answer(block)
   if answer == "end" then return true end
   local command = native.internal("operator/command")
-  local option = command.options_text { command.answer(question_of(block).key, "end") }
+  local option = command.options_text { command.answer(block:found_question().key, "end") }
   native.internal("engine/plans/planned").describe_step(block.path, block.name, block.frame, false)
   native.plan_remark(block.path, "is in effect again, although the run had left it\n" .. (answer and "It stays"
     or ("The rollback asks, and %s ends the state. With `keep` it stays"):format(option))

@@ -3,6 +3,7 @@
 local native = ...
 
 local doubt = native.internal("operator/questions/doubt")
+local no_return = native.internal("engine/no_return")
 local notes = native.internal("journal/notes")
 local points = native.internal("process/points")
 local rejected = native.internal("journal/rejected")
@@ -43,23 +44,38 @@ local function undo_before(path, entries)
   end)
 end
 
---- The one question about all such steps; nil: the rollback passes none.
+--- The one question about all such steps, and about the points of no return that the run may have passed after its
+--- failure; nil: the rollback passes none.
 ---@param entries procedure.Undo[]
 ---@return procedure.Asked?
 function irreversible.question(entries)
-  local paths = text.map(native.steps_to_undo(), function(path)
-    return loss_of(path) and rejected.may_have_changed(path) and undo_before(path, entries) and path
+  local steps = text.map(native.steps_to_undo(), function(path)
+    return loss_of(path) and rejected.may_have_changed(path) and undo_before(path, entries)
+      and { path = path, record = native.step_state(path).last_change }
   end)
-  table.sort(paths, function(a, b) return native.step_state(a).last_change > native.step_state(b).last_change end)
-  if not paths[1] then return nil end
-  local lines = text.map(paths, function(path) return ('"%s": %s'):format(path, loss_of(path)) end)
-  local name = paths[1] .. " (irreversible)"
-  return { path = name, key = doubt.key(paths[1], native.step_state(paths[1]).last_change, "irreversible"),
-    text = ('The rollback would undo earlier steps, such as "%s", but cannot undo:%s\n'):format(
-      native.internal("step_kind").forward(assert(undo_before(paths[1], entries)).path),
-      text.listing(lines, MOST_NAMED)),
-    choices = { "continue" }, in_tests = "continue",
-    meanings = { continue = "you have checked that this does no harm: roll back the other steps" } }
+  local function is_newer(one, other) return one.record > other.record end
+  table.sort(steps, is_newer)
+  local doubtful = native.rolling_back() and {} or no_return.doubtful
+  local lines = text.map(text.append({}, doubtful, MOST_NAMED), function(one)
+    return ("The run had reached the point of no return %s. It then failed, and %s. A rollback would discard what has"
+      .. " happened since.\n"):format(one.point, one.what)
+  end)
+  if doubtful[MOST_NAMED + 1] then table.insert(lines, ("That holds for %d more.\n"):format(#doubtful - MOST_NAMED)) end
+  if steps[1] then
+    local losses = text.map(steps, function(step) return ('"%s": %s'):format(step.path, loss_of(step.path)) end)
+    table.insert(lines, ('The rollback would undo earlier steps, such as "%s", but cannot undo:%s\n'):format(
+      native.internal("step_kind").forward(assert(undo_before(steps[1].path, entries)).path),
+      text.listing(losses, MOST_NAMED)))
+  end
+  local all = text.append(steps, doubtful)
+  if not all[1] then return nil end
+  table.sort(all, is_newer)
+  -- Somebody may end a further block by hand, which leaves no record.
+  local subject = doubtful[1] and all[2]
+    and table.concat(text.map(all, function(one) return one.path .. one.record end))
+  return doubt.about("irreversible", { path = all[1].path .. " (irreversible)", name = all[1].path,
+    record = all[1].record, subject = subject, frame = not all[2] and all[1].frame or nil, text = table.concat(lines),
+    choices = { "continue" }, in_tests = "continue" })
 end
 
 --- True for a step that the plan and the report of a rollback leave out.

@@ -226,6 +226,18 @@ function look_ahead.for_plan(undos, scope_of)
   as_plan(function() look(undos, scope_of) end)
 end
 
+--- Raises if an earlier process has listed obstacles, and there is a further one now. --obstacles accepts that list.
+local function refuse_unlisted()
+  local is_listed = {}
+  for _, session in ipairs(native.internal("journal/run").read(native.run_folder(), 0).sessions) do
+    local detail = session.result and (session.result.error or {}).detail
+    local listed = type(detail) == "table" and detail.obstacles
+    for _, one in ipairs(type(listed) == "table" and listed or {}) do is_listed[one.step or ""] = true end
+  end
+  local function is_new(obstacle) return not obstacle.is_uncertain and not is_listed[obstacle.step or ""] end
+  if next(is_listed) and text.any(ahead, is_new) then error(look_ahead.error_of(ahead), 0) end
+end
+
 --- Looks at all undos, and asks. An automatic rollback asks nothing: it gets the items that it has to leave untouched.
 ---@param undos procedure.Undo[]
 ---@param scope_of fun(undo: procedure.Undo): table
@@ -254,6 +266,7 @@ function look_ahead.run(undos, scope_of, after_failure)
     end
     return blocked_items
   end
+  if answer and ahead[1] then refuse_unlisted() end
   if text.find(ahead, false, "is_uncertain") then ask(ahead) end
   return {}
 end

@@ -25,6 +25,10 @@ warns "mysql_socket of db1 has no effect without a route; add mysql_via=ssh to u
 connects mysql_via=ssh mysql_socket=/run/mysqld/mysqld.sock mysql_user=root
 run eval --inventory hosts.ini "print(require('mysql').connect { host = 'db1', via = require('ssh').connect 'db2' })"
 holds "another route leads to the host, not to its own end" grep -qF 'root@10.0.0.1:3306 via' "$TMPDIR/stdout"
+printf '%s\n' 'return require("ops.procedure").define { summary = "x", uses = { mysql = "observe" },' \
+  '  run = function() require("mysql").connect "db1" end }' >p.lua
+run run --inventory hosts.ini p.lua
+exits 0 "a procedure need not declare the route of the inventory"
 connects mysql_via=7
 holds "a route that is no name" grep -qF 'mysql_via of the host "db1" is 7; write "ssh", or the name of a host' "$TMPDIR/stderr"
 run eval "require('mysql').connect { socket = '/s', socket_user = 'root' }"

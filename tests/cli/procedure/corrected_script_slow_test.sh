@@ -39,7 +39,7 @@ sed -i s/shpo/shop/ p.lua
 run resume last --edited
 exits 3 "a resume does not drain a finished host while the failed one is drained"
 hide_ids
-mentions '  opshost resume RUN --skip-host a'
+mentions 'with a further resume: opshost resume RUN --skip-host a'
 run resume last --skip-host a
 exits 7 "the printed command finishes the failed host"
 run resume last
@@ -80,10 +80,9 @@ deployment 'on:file(host .. "/shpo", "new\n")'
 fails_on b
 sed -i s/shpo/shop/ p.lua
 touch fail-restart-b
-asks 'but that block is still in effect for b' --edited --yes
-run resume last --edited --answer 'drained (beside b)=continue' --on-failure rollback
+asks 'but b is still out of service' --edited --yes
+run resume last --edited --answer 'b (serial)=continue' --on-failure rollback
 exits 2 "a resume that fails again, and rolls back by itself"
-mentions 'but that block is still in effect for b; it now holds for both'
 same "has removed the file of the old path" "" "$(ls b)"
 
 deployment 'on:file(host .. "/shpo", "new\n", { name = "config" })'
@@ -162,9 +161,9 @@ sed -i s/migarte/migrate/ p.lua
 run resume last --edited
 exits 3 "a resume asks before a renamed step runs again"
 logged ""
-mentions 'these steps have made changes, but the edited script has not reached them:'
+mentions 'These steps have made changes, but the edited script has not reached them:'
 mentions '  a/drained/migarte'
-mentions "opshost resume last --edited --answer 'migarte (dropped)=continue'"
+mentions " --edited --answer 'a/drained/migarte (not reached)=continue'"
 
 deployment "$MIGRATE"
 fails_on b
@@ -172,7 +171,7 @@ sed -i /migarte/d p.lua
 run resume last --edited
 exits 3 "and after its line was deleted"
 asks 'has not reached them' --yes
-run resume last --answer 'migarte (dropped)=continue'
+run resume last --answer 'a/drained/migarte (not reached)=continue'
 exits 0 "one answer covers all hosts"
 logged "restart-b return-b"
 mentions '"b/drained/migarte" made changes'

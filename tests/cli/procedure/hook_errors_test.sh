@@ -18,7 +18,7 @@ return { steps = { ["p.lua"] = { move = { $2 } } } }
 END
 }
 check="after = function(ctx) ctx:step('check', function() sh 'first' sh 'second' end) end"
-continue_run() { run resume last --answer "$(grep -o "[^']* (hook)@1=continue" "$TMPDIR/stderr" | head -n 1)"; }
+continue_run() { run resume last --answer "$(grep -o "[^']* (hook)=skip" "$TMPDIR/stderr" | head -n 1)"; }
 
 library "ctx:step('move', function() sh 'move' end)" "$check"
 fails_at second

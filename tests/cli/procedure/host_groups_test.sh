@@ -24,8 +24,8 @@ echo other >hosts.ini
 mkdir web1
 run resume last
 exits 3 "the hosts have left the inventory"
-answers continue
-answers continue
+mentions "resume with --edited"
+run resume last --edited
 exits 0 "resumed"
 prints $'82\t2\tlonely'
 holds "with the recorded group" test -e web1/mark

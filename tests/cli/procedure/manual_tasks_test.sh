@@ -111,6 +111,7 @@ exits 7 "the undo is not ordered again"
 hide_ids
 says <<'SAYS'
 HH:MM:SS warning: the task "reload" was ordered but not confirmed. If somebody has begun it, undo it first: Reload again.
+opshost: the task "reload" was ordered but not confirmed. If somebody has begun it, undo it first: Reload again.
 opshost: the run RUN is rolled back, except for manual steps: "announce". Undo them by hand
 SAYS
 holds "the first step is undone last" test ! -e first

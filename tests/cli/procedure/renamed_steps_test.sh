@@ -26,7 +26,7 @@ asks() {
 MIGRATE='ctx:step("migrate", function() sh("migrate") sh("index") end)'
 edited "$MIGRATE" 's/step("migrate"/step("migrate db"/'
 asks "the old name is still a word of the command"
-run resume last --answer 'migrate (dropped)=continue'
+run resume last --answer 'migrate (not reached)=continue'
 exits 0 "the operator wants it again"
 logged "migrate index check"
 edited "$MIGRATE" 's/^ctx:step("migrate".*/ctx:group("db", function() & end)/'

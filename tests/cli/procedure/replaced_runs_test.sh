@@ -30,6 +30,7 @@ corrected "ctx:step('count', { repeatable = true, run = function() machine.write
   undo = function() machine.write_file('shared/count', '0') end })"
 run resume last --rollback
 exits 7 "an own step of the old run is not undone"
+said "except for this work of a replaced run; undo it by hand: \"count (run $old)\""
 shown '.left[].what' "count (run $old)"
 serves "old old old"
 

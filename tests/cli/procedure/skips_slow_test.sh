@@ -62,7 +62,7 @@ holds "a plan lists the question about two loops" grep -qF 'b would keep "use/b"
 run resume last --rollback --skip-host b --yes
 exits 3 "a rollback asks before it takes the other hosts two loops away"
 serves "new new new"
-run resume last --rollback --skip-host b --answer "$(grep -o 'use/b (earlier loop)@[0-9a-f]*=continue' "$TMPDIR/stderr")"
+run resume last --rollback --skip-host b --answer "$(grep -o 'undo: use/b (skipped)=continue' "$TMPDIR/stderr")"
 exits 7 "the answer"
 serves "old new old"
 holds "undoes the earlier loop, too" test ! -e a/ca
@@ -172,8 +172,10 @@ run run p.lua
 run resume last --skip-host b
 returns b
 run resume last
-exits 0 "steps that have used an incomplete result"
-same "are named" "file shared/degraded file shared/pool" "$(tail -n 2 "$TMPDIR/stderr" | xargs)"
+exits 7 "steps that have used an incomplete result"
+holds "it is named" grep -qF "ran while a host was skipped" "$TMPDIR/stderr"
+holds "it is named" grep -qF "  file shared/degraded" "$TMPDIR/stderr"
+holds "it is named" grep -qF 'the step "file shared/pool" wants another state now' "$TMPDIR/stderr"
 run resume last --rollback --json
 exits 0 "a branch that only the skip took does not block the rollback"
 holds "which undoes it from the journal" test ! -e shared/degraded

@@ -202,7 +202,7 @@ exits 0 "the corrected rules"
 logged "load load save rules"
 
 firewall
-on_terminal resume last <<<continue
+on_terminal resume last <<<keep
 logged "load save rules"
 
 firewall

@@ -34,7 +34,7 @@ on="ctx:step('on', { run = function() $works machine.write_file('mode', 'on') en
 half="ctx:step('half', { run = function() machine.write_file('mode', 'half') machine.stat('missing') end })"
 nothing="ctx:step('nothing', { run = function() machine.stat('missing') end })"
 ignored="pcall(function() $nothing end)"
-readonly HALF='try/half (given up)' ON='try/on (not repeated)'
+readonly HALF='try/half (reopened)' ON='try/on (reopened)'
 
 # A step that failed after a change ----------------------------------------------------------------------------------
 
@@ -48,9 +48,9 @@ opshost: /PWD/p.lua:7: The step "try/half" did not succeed, and the run continue
 The run RUN is waiting for an answer [answer.needed].
 <*>no terminal<*>
   retry      send it again
-             opshost resume RUN --answer 'try/half (given up)@1=retry'
+             opshost resume RUN --answer 'try/half (reopened)@1=retry'
   skip       leave it, and the steps after it in the `try`, as they are
-             opshost resume RUN --answer 'try/half (given up)@1=skip'
+             opshost resume RUN --answer 'try/half (reopened)@1=skip'
 --answer may be repeated
 SAYS
 run resume last --answer "$HALF@1=stop"
@@ -145,7 +145,7 @@ opshost: /PWD/p.lua:6: The step "try/on" may have been undone by a clean-up. The
 The run RUN is waiting for an answer [answer.needed].
 <*>no terminal<*>
   skip       its changes are still there, or you have made them again
-             opshost resume RUN --answer 'try/on (not repeated)@1=skip'
+             opshost resume RUN --answer 'try/on (reopened)@1=skip'
 --answer may be repeated
 SAYS
 run resume last --answer "$ON@1=stop"

@@ -35,4 +35,26 @@ holds "show names it" grep -qF "keep the old content" "$TMPDIR/stdout"
 run resume last --rollback
 exits 0 "a rollback cures it"
 shown .left null
+
+scenario "deploy('a') deploy('b')"
+sed -i 's/{ name = "conf" }/{ name = "conf " .. host }/; s/"restart", {/"restart " .. host, {/' p.lua
+run run p.lua
+echo hotfix >a/conf
+run resume last --rollback
+exits 2 "an obstacle"
+echo hotfix >b/conf
+run resume last --rollback --obstacles restore
+exits 2 "the answer does not cover one that the operator has not seen"
+said "b/conf"
+run resume last --rollback --obstacles restore
+exits 0 "until it is listed"
+
+scenario "ctx:step('create', function() machine.run { 'true' } machine.write_file('gone/file', '') end) deploy('a')"
+run run p.lua
+holds "the first failure offers no skip" test -z "$(grep skip-rest "$TMPDIR/stderr")"
+run resume last
+said "Or, if you have done all of \"create\" by hand: opshost resume $(last_id) --answer create@1=skip-rest"
+run resume last --answer create@1=skip-rest
+exits 0 "a step that fails again can be left behind"
+serves "new old old"
 finish

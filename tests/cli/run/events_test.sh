@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# --events writes what `opshost help runs` says: each line names the run.
+# --events writes what `opshost help events` says: each line names the run.
 # opshost: not portable
 set -euo pipefail
 source "$OPSHOST_SOURCE/tests/support/cli.sh"
@@ -15,7 +15,7 @@ run run --events events.jsonl p.lua
 exits 2 "a run with events"
 run resume last --events events.jsonl --json
 exits 2 "a resume adds its own"
-run help runs
+run help events
 cp "$TMPDIR/stdout" help.txt
 python3 - <<'PY' || failures=$((failures + 1))
 import collections, json

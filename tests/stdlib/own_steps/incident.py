@@ -111,9 +111,6 @@ class Operator:
         else:
             is_expected = "--skip-host" in words or self.incident.meanwhile == "deleted-command"
             check(is_expected, "question", question_of(result))
-            # The deleted step has another name on each host. Each name gets a question, and they count as one.
-            if sum("(dropped)=" in word for word in words) > 1:
-                self.printed -= 1
         return words
 
     def answer_obstacles(self, result):

@@ -123,11 +123,11 @@ def is_foreseeable(history, subject, text, changes):
         return False  # Only the server shows a false check, a stale read or an obstacle.
     if re.search(r'n\d\d fact(" was read before| \(stale\))', subject):
         return False  # Promise 11 reads a fact again after the `enter` or the step that has made it stale.
-    if re.search(r"\(next loop\)|^db\d has not finished", subject):
+    if re.search(r"\(skipped\)|^db\d has not finished", subject):
         return False  # Promise 12 finishes the present loop first.
     if history.process.may_remove_obstacle and "obstacles" in text:
         return False  # Only the earlier undos show whether the obstacle remains.
-    if "has failed before the block" in text or re.search(r"\(ended[ )]|has ended before its `verify`", subject):
+    if "has failed before the block" in text or "has ended before its `verify`" in text:
         return False  # The `active` of a block is unknown until the script reaches it.
     ids = re.findall(r"\bn\d\d\b", subject.partition(" had finished before ")[0])
     node = history.procedure.by_id[ids[-1]] if ids else None

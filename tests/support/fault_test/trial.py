@@ -14,7 +14,7 @@ from typing import Optional
 
 MOST_COMMANDS = 6
 ANSWER_NEEDED = 3
-ABOUT_A_STEP = r"--in-doubt|cannot continue|\((reopened|reverted|given up|not repeated)\)@"
+ABOUT_A_STEP = r"--in-doubt|cannot continue|\(reopened\)@"
 
 
 class Violation(Exception):

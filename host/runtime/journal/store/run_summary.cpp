@@ -2,6 +2,7 @@
 
 #include "host/runtime/journal/store/condensed.hpp"
 #include "host/runtime/journal/store/run_index.hpp"
+#include "host/runtime/journal/stored_messages.hpp"
 
 namespace opshost::journal {
 
@@ -21,6 +22,9 @@ std::optional<RunSummary> from_history(const RunFolder& folder) {
                      .last_order_time = history.last_order_time(),
                      .pending = history.pending(),
                      .who = history.who()};
+  // The run that has replaced it has inherited its blocks.
+  const auto last = read_last(folder);
+  if (last && last->kind == "abandon" && !stored_messages::successor(last->text("reason")).empty()) return summary;
   for (const auto* cleanup : history.owed()) summary.owed.push_back(cleanup->path);
   return summary;
 }

@@ -65,7 +65,11 @@ void read_scope(lua_State* state, gate::Scope& scope) {
     return lua_type(state, 2);
   };
   if (field("frame") == LUA_TNUMBER) scope.frame = static_cast<std::uint64_t>(lua_tonumber(state, 2));
-  if (field("uses") == LUA_TTABLE) scope.uses = read_uses(state, 2);
+  if (const int type = field("uses"); type == LUA_TTABLE) {
+    scope.uses = read_uses(state, 2);
+  } else if (type != LUA_TNIL) {
+    scope.uses = {};  // false: the runtime's own call, which the script need not declare
+  }
   if (const int type = field("step"); type != LUA_TNIL) {
     scope.step = type == LUA_TTABLE ? read_step(state, 2) : nullptr;
     // A fact in a step has no step of its own, and stays as sensitive as that one.

@@ -41,7 +41,7 @@ function block_plan.enter(block, prefix, round)
     behind, _, is_active = planned.ask(path, WORDS, function() return block:is_active() end)
   end
   if is_active and prefix == "" and block:has_crashed() then
-    local answer = native.internal("operator/questions/answers").given(block:crash_question_key())
+    local answer = native.internal("operator/questions/answers").given(block:found_question().key)
     local remark = "the service has failed, so the run asks whether to start it at the end of the block"
     if not answer then native.plan_remark(path, remark) end
     block.is_planned_unless_so = not answer or nil

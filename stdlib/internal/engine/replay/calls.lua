@@ -142,6 +142,16 @@ local function keep_exact_detail(watch, failure)
   watch.caught = { path = watch.path, number = watch.count, is_fresh = watch.fresh and true, exact_detail = detail }
 end
 
+--- True if the call has repeated a deletion in doubt, and the first one has taken effect.
+---@param watch procedure.Watch
+---@param called prelude.Called
+---@param failure any
+---@return boolean
+local function has_found_it_gone(watch, called, failure)
+  local is_resent = watch.position.resends == "always" and watch.count == watch.expected
+  return is_resent and called.name:find("[.:]delete") ~= nil and native.to_error(failure).code:find("not_found$") ~= nil
+end
+
 ---@param watch procedure.Watch
 ---@param called prelude.Called
 ---@param ok boolean
@@ -152,6 +162,10 @@ local function after_call(watch, called, ok, ...)
     is_pure = watch.snapshot and script_state.is_unchanged(watch.snapshot) }
   watch.in_call, watch.snapshot = nil, nil
   if not ok and native.is_stop((...)) then raw_error((...), 0) end
+  if not ok and has_found_it_gone(watch, called, (...)) then
+    native.record("return", { path = watch.path, number = watch.count, is_skipped = true })
+    return
+  end
   if called.is_helper then
     record_end_of_helper(fields, ok, ...)
   elseif fields.is_pure ~= nil then

@@ -152,7 +152,14 @@ function continuation.decide(step, failure)
   end
   step.restarts = answer == "restart" or answer == "retry" and follows_new_fact(step, assert(question))
   if step.restarts or log.is_parallel then return nil end
-  return position_in(step, log, answer == "continue" and (step.decided_by == "--in-doubt" or not facts.has_reads))
+  local position = position_in(step, log, answer == "continue" and (step.decided_by == "--in-doubt"
+    or not facts.has_reads))
+  -- A deletion in doubt is for what the step had read. That may be gone, and something newer may have its name.
+  local unfinished = answer == "retry" and not question.has_failed and log.calls[log.unfinished]
+  if unfinished and unfinished.called:find("[.:]delete") and has_reads(step, log, log.unfinished) then
+    position.resends = "always"
+  end
+  return position
 end
 
 --- The question after a function has met an obstacle.

@@ -147,12 +147,11 @@ function variables.confirm()
     local undos = loss and note_for_rollback(one)
     accepts_losses = accepts_losses or loss ~= nil and has_nothing_to_undo()
     if loss and not accepts_losses then
-      doubt.halt { path = one.path, key = ("%s (variables)@%s"):format(one.path, native.sha256(loss):sub(1, 4)),
+      doubt.ask("variables", { path = one.path, subject = loss,
         text = ('"%s" has set variables that cannot be restored:\n  %s\n%sLater steps, undos and clean-ups would use'
           .. " the values from before it. Continue as the user and on the machine that began the run, or set the values"
           .. " in the script and add --edited.\n"):format(one.path, loss, undos),
-        choices = { "continue" }, in_tests = "continue",
-        meanings = { continue = "the rest of the run needs no lost variable, of this step or of others" } }
+        choices = { "continue" }, in_tests = "continue" })
       accepts_losses = true
     end
     if incomplete[1] == one then table.remove(incomplete, 1) end
@@ -228,12 +227,11 @@ function variables.reconcile_attempts(path, roots)
   local differing = mark and mark.earlier and unrepeated_writes(mark, roots) or {}
   if not differing[1] then return end
   local names = text.unique(text.map(differing, function(write) return write.name end))
-  local answer = doubt.halt { path = path, key = ("%s (variables)@%d"):format(path, mark.record),
+  local answer = doubt.ask("stale", { path = path, record = mark.record,
     text = ('The step "%s" has run twice, and the second time it has given these variables other values, perhaps'
       .. " because of its own changes: %s\n"):format(path, table.concat(names, ", ")),
-    choices = { "keep", "continue" }, in_tests = "keep",
-    meanings = { keep = "keep the first values; counters and lists get those of both attempts",
-      continue = "use the new values" } }
+    choices = { "keep", "follow" }, in_tests = "keep",
+    meanings = { keep = "keep the first values; counters and lists get those of both attempts" } })
   for _, write in ipairs(answer == "keep" and differing or {}) do writes().apply(write) end
 end
 

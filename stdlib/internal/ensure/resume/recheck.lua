@@ -9,6 +9,7 @@ local effects = native.internal("journal/effects")
 local frames = native.internal("process/frame")
 local handler_rounds = native.internal("journal/handler_rounds")
 local later_changes = native.internal("ensure/resume/later_changes")
+local left = native.internal("journal/left")
 local notes = native.internal("journal/notes")
 local old_content = native.internal("inputs/old_content")
 local records = native.internal("ensure/resume/record")
@@ -114,8 +115,8 @@ function Finished:reopen(reason)
       and text.find(step.handlers, self.handler.path) and step.path
   end)
   if unrepeated[1] then
-    native.warn(('the step "%s" runs again, but these finished steps after it do not. If they use its result, start a'
-      .. " new run: %s"):format(self.path, table.concat(unrepeated, ", ")))
+    left.set("old_results", ('the step "%s" has run again, but these finished steps after it have not. If they use its'
+      .. " result, start a new run: %s"):format(self.path, table.concat(unrepeated, ", ")), self.path)
   end
   undo_order.keep(self.path, self.state)
   native.append("step", { path = self.path, subjects = ready.subjects, handlers = frames.handler_paths(),
@@ -143,9 +144,9 @@ end
 --- For a step whose new value may be a result of the run itself, such as the copy of a file that it has then replaced.
 function Finished:keep_value()
   self.may_repeat, self.ready.has_unsure_value = false, true
-  native.warn(('the step "%s" wants another state now, but does not run again: the script reads values outside of'
-    .. " ctx:fact, and the run itself may have changed them. If you have edited its value, start a new run")
-    :format(self.path))
+  left.set("old_results", ('the step "%s" wants another state now, but does not run again: the script reads values'
+    .. " outside of ctx:fact, and the run itself may have changed them. If you have edited its value, start a new run")
+    :format(self.path), self.path)
 end
 
 --- True if later steps have made the present state of the subject.

@@ -367,7 +367,11 @@ LINES["end"] = function(run, facts)
     native.log("info", ("the run %s is rolled back: %s"):format(run.id, quoted(facts.undone,
       facts.is_terminal and MOST_NAMED or nil)))
   end
-  add_list(lines, named .. " is rolled back. It has left out the steps without an `undo`: ", facts.not_undone)
+  local function is_of_replaced_run(path) return (run.last_record[path] or {}).of_run ~= nil end
+  add_list(lines, named .. " is rolled back. It has left out the steps without an `undo`: ",
+    text.map(facts.not_undone, function(path) return not is_of_replaced_run(path) and path end))
+  add_list(lines, named .. " is rolled back, except for this work of a replaced run; undo it by hand: ",
+    text.map(facts.not_undone, function(path) return is_of_replaced_run(path) and path end))
   text.append(lines, section(IRREVERSIBLE, run:irreversible_lines()))
   text.append(lines, facts.ended_as ~= "settled" and finding_lines(run) or {})
   if facts.rolled_back and facts.by_hand[1] then

@@ -4,6 +4,7 @@ local native = ...
 
 local Turns = native.internal("turns")
 local decision = native.internal("journal/decision")
+local kinds = native.internal("journal/question_kinds")
 local notes = native.internal("journal/notes")
 local run = native.internal("process/run")
 local text = native.internal("front/text")
@@ -54,17 +55,10 @@ function doubt.forget_about_cleanups()
   while about_cleanups[1] do notes.answer(table.remove(about_cleanups)):set() end
 end
 
---- The kinds of question whose keys come from `doubt.key`.
-local OF_RECORD = { check = true, ended = true, ["ended in the rollback"] = true, irreversible = true,
-  ["no return"] = true, ["not reached"] = true, outdated = true, stale = true, unverified = true }
-
----@param path string
----@param record integer  that has caused the question
----@param kind string  one of OF_RECORD
----@return string
-function doubt.key(path, record, kind)
-  return decision.key_of_record(path, record, kind, notes.numbered_keys():read())
-end
+---@param label string  see journal/question_kinds.lua
+---@param fields procedure.QuestionFields
+---@return procedure.Asked
+function doubt.about(label, fields) return kinds.question(label, fields, notes.numbered_keys():read()) end
 
 local function number_later_keys()
   if not native.is_plan() and not notes.numbered_keys():read() then notes.numbered_keys():set() end
@@ -75,7 +69,7 @@ function doubt.record_given()
   if run.resuming then number_later_keys() end
   for _, word in ipairs(run.options.answer_words or {}) do
     local key, answer = word:match("^(.+)=([%l-]+)$")
-    if WORDS[answer or ""] and (key:find("@%x+$") or OF_RECORD[key:match(" %(([%l ]+)%)$") or ""]) then
+    if WORDS[answer or ""] and kinds.is_key(key) then
       notes.answer(key):append { answer = answer }
       answers().note_recorded(word)
     end
@@ -339,6 +333,12 @@ function doubt.halt(question)
   if answer == "stop" then doubt.end_run(question) end
   return answer
 end
+
+--- Asks a question of a kind about the whole run.
+---@param label string
+---@param fields procedure.QuestionFields
+---@return string
+function doubt.ask(label, fields) return doubt.halt(doubt.about(label, fields)) end
 
 --- Asks whether to repeat the work of a step, and raises for "stop". `kind`: see decision.about_whole.
 function doubt.repeats_finished(path, kind, failure)

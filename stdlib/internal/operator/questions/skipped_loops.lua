@@ -1,10 +1,12 @@
 -- A skipped host does not lag behind the others by two loops, and is skipped only where a resume can do its work later.
 local native = ...
 
+local command = native.internal("operator/command")
 local doubt = native.internal("operator/questions/doubt")
 local run = native.internal("process/run")
 local frames = native.internal("process/frame")
 local skips = native.internal("operator/questions/skips")
+local step_kind = native.internal("step_kind")
 
 local skipped_loops = {}
 
@@ -12,18 +14,24 @@ local skipped_loops = {}
 local function refuse(message) run.abort(native.new_error("procedure.refused", message)) end
 
 --- Each loop may be a phase that works only with the one before it: first all trust the new CA, then all use it.
+---@param path string
+---@param hosts string[]  the skipped ones
+---@param situation string
+---@param safe_command string  after their repair
+---@return procedure.Asked
+local function question_about(path, hosts, situation, safe_command)
+  local names = table.concat(hosts, ", ")
+  return doubt.about("skipped", { path = path, subject = hosts[2] and names, choices = { "continue" },
+    text = ("%s the other hosts may no longer work with %s. The safe way is to repair %s, and then: %s\n")
+      :format(situation, names, names, safe_command), in_tests = "continue" })
+end
+
 ---@param hosts string[]  of the loop that is about to begin
 local function confirm_next_loop(hosts)
   local lines, path = {}, frames.path(hosts[1])
   for i, host in ipairs(hosts) do lines[i] = ('%s has not finished "%s".\n'):format(host, skips.lags_since[host]) end
-  local names = table.concat(hosts, ", ")
-  doubt.halt { path = path,
-    key = ("%s (next loop)@%s"):format(path, native.sha256(names):sub(1, 4)),
-    text = ('%sThe next loop would leave out "%s" too, and the other hosts may then no longer work with %s. The safe'
-      .. " way is to repair %s, and then: %s\n"):format(table.concat(lines), path, names, names,
-      native.internal("operator/command").plain("resume", run.id)),
-    choices = { "continue" }, in_tests = "continue",
-    meanings = { continue = ("the other hosts may be two loops ahead of %s"):format(names) } }
+  table.insert(lines, ('The next loop would leave out "%s" too, and then'):format(path))
+  doubt.halt(question_about(path, hosts, table.concat(lines), command.plain("resume", run.id)))
 end
 
 --- Refuses or asks before the first item of a fan-out begins, if one of them must not be skipped.
@@ -73,13 +81,10 @@ function skipped_loops.rollback_question(entries)
     latest[item.host] = kept or item.path
   end
   if not hosts[1] then return nil end
-  local names, path = table.concat(hosts, ", "), latest[hosts[1]] .. " (earlier loop)"
-  local command = native.internal("operator/command")
-  return { path = path, key = ("%s@%s"):format(path, native.sha256(names):sub(1, 4)),
-    text = ("%sAfter their rollback, the other hosts may no longer work with %s. The safe way is to repair %s, and"
-      .. " then: %s\n"):format(table.concat(lines), names, names, command.line(command.rollback(run.id))),
-    choices = { "continue" }, in_tests = "continue",
-    meanings = { continue = ("the other hosts may be two loops behind %s"):format(names) } }
+  table.insert(lines, "After their rollback,")
+  -- The name differs from that of a resume's question, whose answer must not count here.
+  return question_about(step_kind.undo_of(latest[hosts[1]]), hosts, table.concat(lines),
+    command.line(command.rollback(run.id)))
 end
 
 return skipped_loops

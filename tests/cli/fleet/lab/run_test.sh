@@ -126,7 +126,7 @@ exits 2 "a host fails behind a try, and its clean-up runs"
 rm "$world/fail.h1"
 run resume last
 exits 3 "a pod cannot ask"
-holds "the message has the answer" grep -qF -- "(given up)@1=retry" "$TMPDIR/stderr"
+holds "the message has the answer" grep -qF -- "(reopened)@1=retry" "$TMPDIR/stderr"
 printed=$(grep -m 1 -oP "opshost \Kresume .*=retry'?$" "$TMPDIR/stderr")
 are_marked h1 half
 eval "run $printed"

@@ -319,7 +319,7 @@ def failed_starts(trial):
     trial.check(epochs()["zoo1"] == before["zoo1"], "zoo1 is still preferred")
     resume = ["resume", "last", "--yes"]
     # Each member that the run has given up gets its own question.
-    while key := re.search(r"'([^']* \(given up\)@\d+)=retry'", trial.opshost(resume).text):
+    while key := re.search(r"'([^']* \(reopened\)@\d+)=retry'", trial.opshost(resume).text):
         trial.check(f"--answer={key[1]}=retry" not in resume, f"the resume asks {key[1]} twice")
         resume.append(f"--answer={key[1]}=retry")
     ensemble.await_serving(trial, ["zoo1"])

@@ -1,7 +1,9 @@
 -- The questions of a stopped run, as a table: the facts of a step, and the key and the answers that follow from them.
 local t = require "testing"
 
-local decision = assert(loadfile(t.path("../stdlib/internal/journal/decision.lua")))()
+local native = {}
+function native.internal(name) return assert(loadfile(t.path("../stdlib/internal/" .. name .. ".lua")))(native) end
+local decision = native.internal("journal/decision")
 
 local function with(base, changes)
   for name, value in pairs(changes or {}) do base[name] = value end
@@ -58,7 +60,7 @@ for _, case in ipairs {
   { "a reopened step", { was_done = true, acted = true, reopened = true }, "s (reopened)@2: retry skip" },
   { "one with a goal", { was_done = true, reopened = true, has_goal = true },
     "s (reopened)@2: retry skip, may vanish" },
-  { "a step of a finished try", { given_up = true, reopened = true }, "s (given up)@2: retry skip" },
+  { "a step of a finished try", { given_up = true, reopened = true }, "s (reopened)@2: retry skip" },
 } do
   t.test(case[1], function() t.equal(summary(decision.about(facts(case[2]))), case[3]) end)
 end

@@ -92,7 +92,7 @@ sed -i 's/^on:stopped/pcall(on.stopped, on, /; s/on, (/on, /' p.lua
 run run p.lua
 exits 2 "a failed check after the start cannot be caught"
 
-for answer in start keep; do
+for answer in end keep; do
   upgrade new
   echo failed >unit
   run run p.lua
@@ -100,7 +100,7 @@ for answer in start keep; do
   logged ""
   answers "$answer"
   exits 0 "the answer $answer"
-  if [[ $answer == start ]]; then logged "migrate start-new"; else logged "migrate"; fi
+  if [[ $answer == end ]]; then logged "migrate start-new"; else logged "migrate"; fi
 done
 
 upgrade bad
