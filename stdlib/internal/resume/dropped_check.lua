@@ -61,7 +61,8 @@ local function question_about(step)
   end)
   local missing = text.map(alike, function(other) return not run.claimed["step:" .. other.path] and other.path end)
   return doubt.about("not reached", { path = alike[1].path, choices = { "continue" },
-    text = "These steps have made changes, but the edited script has not reached them:" .. text.listing(missing, MOST_NAMED)
+    text = "These steps have made changes, but the edited script has not reached them:"
+      .. text.listing(missing, MOST_NAMED)
       .. "\nIf you have renamed such a step, restore its name: under a new name it runs again.\n",
     meanings = { continue = "continue without them, on all hosts; their changes stay" } })
 end
