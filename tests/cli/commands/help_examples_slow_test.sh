@@ -106,7 +106,7 @@ shows 'mode on'
 holds "  does not move the cursor" test "$(grep -cE $'\e''\[[0-9]*[AJK]' "$TMPDIR/stdout")" = 0
 
 rm mode
-run_line runs --events
+run_line events --events
 same "the events" "run begun,step begun,step attempt,change begun,change ended,step done,run done" \
   "$(jq -r '.event + " " + .state' events.jsonl | paste -sd ,)"
 
