@@ -9,5 +9,6 @@
 ---   forget       deletes the stored data; the outcome is in the journal
 ---   with_own_login  (note, host of the inventory or nil): removes the login from a note of another machine. Without
 ---                this function such a command cannot be queried
+---   claim        (note): true if `ask` from now on keeps a command that has not begun from beginning later
 ---   records_before_sending  functions that write their note ("tracked" or "untracked") before they send anything
 return {}

@@ -187,9 +187,21 @@ stop() {
   state
 }
 
+# Takes the name of a job that has not begun. A start that arrives later finds a job that has failed.
+claim() {
+  if mkdir "$d" 2>/dev/null; then
+    : >"$d/claimed"; : >"$d/out"
+    echo 'the command was not started, because another machine has taken its run over' >"$d/err"
+    ends_as 125 -
+  fi
+  [ -d "$d" ] || full
+}
+status() { if [ -f "$d/claimed" ]; then say never; else state; fi; }
+
 case $verb in
   start) begin "$@"; state ;;
-  status) state ;;
+  status) status ;;
+  claim) claim; status ;;
   run)
     most=$1
     shift

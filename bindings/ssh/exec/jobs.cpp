@@ -50,6 +50,12 @@ Awaitable<JobStatus> Job::status(Call& call) {
   co_return co_await ask(call, connection_, std::move(question), std::move(how));
 }
 
+Awaitable<JobStatus> Job::claim(Call& call) {
+  JobQuestion question("claim", name_);
+  RunOptions how = as_owner();
+  co_return co_await ask(call, connection_, std::move(question), std::move(how));
+}
+
 Awaitable<void> Job::until_ended(Call& call, JobWaitOptions options) {
   const auto connection = connection_;
   const std::string name = name_;

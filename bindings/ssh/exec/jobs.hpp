@@ -90,6 +90,8 @@ class Job {
   [[nodiscard]] std::string lasting_subject() const { return "job " + name_ + " on " + connection_->lasting_subject(); }
 
   Awaitable<JobStatus> status(Call& call);
+  /// The same, but a job that has not begun can no longer begin.
+  Awaitable<JobStatus> claim(Call& call);
   /// Waits for its end and returns its output. Throws ssh.exit, ssh.job_unknown, wait.timeout.
   Awaitable<CommandResult> wait_exited(Call& call, JobWaitOptions options);
   /// Its output line by line, from the start of the job to its end. Empty for a job that never started.

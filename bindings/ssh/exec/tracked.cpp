@@ -84,7 +84,8 @@ bool was_killed(const Error& error) {
 Awaitable<TrackedAnswer> answer_of(Call& call, TrackedNote note, AskOptions options) {
   const auto connection = connection_of(call, note);
   Job job(connection, note.name, JobOwner{.as_user = note.as_user});
-  const JobStatus status = co_await job.status(call);
+  auto asking = options.claims ? job.claim(call) : job.status(call);
+  const JobStatus status = co_await std::move(asking);
   TrackedAnswer answer{.state = status.state, .reason = status.reason, .result = {}};
   const bool has_end = status.state == JobState::running || status.state == JobState::ended;
   if (note.kind == "job" || !has_end) co_return answer;

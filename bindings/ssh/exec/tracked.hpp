@@ -75,8 +75,10 @@ OPSHOST_RECORD(TrackedAnswer, "State of a tracked command", (state, "its state")
 
 struct AskOptions {
   Duration timeout = std::chrono::seconds(60);
+  bool claims = false;
 };
-OPSHOST_RECORD(AskOptions, "Options for asking", (timeout, "timeout for a command that still runs"))
+OPSHOST_RECORD(AskOptions, "Options for asking", (timeout, "timeout for a command that still runs"),
+               (claims, "a command that has not begun can no longer begin"))
 
 /// Waits for a command's end. For a job it only checks whether it exists. Throws ssh.exit for an exit code that is not
 /// in `accept`, wait.timeout, and the errors of asking the host.

@@ -9,9 +9,11 @@ local inventory_host = native.internal("inventory/connect_options")
 
 local hidden = native.hidden("ssh")
 
+local is_claimed = setmetatable({}, { __mode = "k" })
+
 -- Queries interrupted commands for a resume.
 native.internal("command_stores").ssh = {
-  ask = function(note, timeout) return hidden.ask_tracked(note, { timeout = timeout }) end,
+  ask = function(note, timeout) return hidden.ask_tracked(note, { timeout = timeout, claims = is_claimed[note] }) end,
   locate = function(note, failure)
     -- The command leads its own session.
     local pid, host = failure.message:match("%(pid (%d+)%)"), failure.target or note.host or "its host"
@@ -20,6 +22,11 @@ native.internal("command_stores").ssh = {
       pid)
   end,
   forget = function(note) hidden.forget_tracked(note) end,
+  claim = function(note)
+    -- The step uses a name of the script's own again.
+    is_claimed[note] = note.name:find("^opshost%.") ~= nil
+    return is_claimed[note]
+  end,
   with_own_login = function(note, host)
     local own = host and inventory_host.bindings.ssh.shown_options(host) or {}
     for _, field in ipairs { "key", "known_hosts", "host_key", "options", "config", "transport" } do

@@ -191,6 +191,7 @@ Any summary_table(const Any& folder) {
                   {"owed", text_list(run->owed)},
                   {"pending", journal::pending_list(run->pending)},
                   {"who", journal::from_journal_form(run->who)},
+                  {"who_text", journal::identity_text(run->who)},
                   {"last_time", run->last_time},
                   {"last_order_time", run->last_order_time}};
 }

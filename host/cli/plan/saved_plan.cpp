@@ -67,6 +67,17 @@ ValueList loaded_files(const lua::Vm& vm) {
   return files;
 }
 
+/// team.PlanQuery of stdlib/internal/team/plan_runs.lua.
+Value plan_table(const gate::SignedPlan& plan, const RunOptions& options, ValueMap fields) {
+  const auto* command = plan.document().field("command");
+  fields.emplace_back("name", plan.name());
+  fields.emplace_back("checksum", plan.sha256());
+  fields.emplace_back("saved", command == nullptr ? "" : text_field(*command, "saved"));
+  fields.emplace_back("target", options.journal_copy.value_or(""));
+  fields.emplace_back("without_copy", options.journal_copy == "" || virtual_clock.has_value());
+  return present_fields(std::move(fields));
+}
+
 void hold_to(std::shared_ptr<gate::SignedPlan> plan, Runtime& runtime) {
   gate::note_start_of_run(std::chrono::system_clock::to_time_t(script_date()));
   plan->compare_files([&vm = runtime.vm()] { return loaded_files(vm); });
@@ -76,13 +87,24 @@ void hold_to(std::shared_ptr<gate::SignedPlan> plan, Runtime& runtime) {
 
 }  // namespace
 
-void hold_to_plan(const RunOptions& options, Runtime& runtime) {
-  if (!options.as_planned || runtime.gate().signed_plan) return;
+Value hold_to_plan(const RunOptions& options, Runtime& runtime) {
+  if (!options.as_planned || runtime.gate().signed_plan) return {};
   const auto plan = read_plan_of_new_run(options);
   hold_to(plan, runtime);
-  const auto* command = plan->document().field("command");
-  call_front_end(runtime, "operator/plan_use",
-                 {plan->name(), plan->sha256(), command == nullptr ? "" : text_field(*command, "saved")});
+  // A whole command line may have other parameters, and an answer that names a run wants a new one.
+  const auto names_run = [](const std::string& word) { return word.contains(':'); };
+  const bool starts_anew = !options.fleet.empty() || std::ranges::any_of(options.if_locked, names_run);
+  const bool may_continue = options.whole_plan != nullptr && !starts_anew;
+  return call_front_end(runtime, "operator/plan_use", {plan_table(*plan, options, {{"may_continue", may_continue}})});
+}
+
+std::string run_of_plan(const RunOptions& options, const SessionOptions& session, const Modules& modules) {
+  const auto plan = read_plan_of(options);
+  if (auto run = resumed_run_of(*plan); !run.empty()) return run;
+  auto given = plan_table(
+      *plan, options, {{"project", session.project.value_or("")}, {"inventory", session.inventory.file.value_or("")}});
+  Runtime runtime({}, modules);
+  return front_end_text(runtime, "operator/run_of_plan", {std::move(given)});
 }
 
 void hold_to_plan(const std::shared_ptr<gate::SignedPlan>& given, Runtime& runtime, journal::RunJournal& run,

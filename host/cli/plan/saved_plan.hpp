@@ -19,12 +19,16 @@ Option without_plan_option(RunOptions& options);
 void take_saved_plan(std::vector<std::string>& words, RunOptions& options, const std::string& script_text);
 
 /// Under --as-planned, lets the gate refuse every change that is not in the plan, and throws if the plan is used up.
+/// Returns the run that takes the place of a new one (stdlib/internal/operator/plan_use.lua), or null.
 /// Throws Error("usage.option").
-void hold_to_plan(const RunOptions& options, Runtime& runtime);
+[[nodiscard]] Value hold_to_plan(const RunOptions& options, Runtime& runtime);
 /// The same for a run that is continued: without a `given` plan, it is held to the one that it had. A rollback
 /// `needs_no_plan`, because no plan of it can be saved, and so does --without-plan.
 void hold_to_plan(const std::shared_ptr<gate::SignedPlan>& given, Runtime& runtime, journal::RunJournal& run,
                   bool needs_no_plan);
+
+/// The id of the run of --as-planned, here or in the team. Throws Error("usage.run").
+std::string run_of_plan(const RunOptions& options, const SessionOptions& session, const Modules& modules);
 
 /// What a plain script is about: its name and arguments.
 gate::About about_script(const std::string& name, const std::vector<std::string>& arguments);

@@ -118,6 +118,7 @@ std::string fetch_team_run(const std::string& name, const SessionOptions& sessio
   return front_end_text(runtime, "team/continued_run",
                         {name, present_fields({{"target", options.journal_copy.value_or("")},
                                                {"without_copy", options.journal_copy == ""},
+                                               {"takes_over", options.take_over},
                                                {"project", session.project.value_or("")},
                                                {"checkout", options.checkout.value_or("")},
                                                {"inventory", session.inventory.file.value_or("")}})});
@@ -129,6 +130,22 @@ void confirm_takeover(const journal::RunFolder& folder, const RunOptions& option
   const auto text = front_end_text(runtime, "team/takeover_text", {folder_table(folder)});
   if (options.take_over) say(text + "\n");
   ask_for_take_over(text, options);
+}
+
+void take_over(RunJournal& run, RunOptions& options, Runtime& runtime) {
+  const bool is_fetched = journal::awaits_takeover(run.folder(), run.history());
+  if (!is_fetched && !journal::is_copy(run.folder(), run.history())) return;
+  const bool is_confirmed = call_front_end(runtime, "team/takeover_check", {folder_table(run.folder())}) == Value(true);
+  if (!is_fetched) {
+    options.take_over = options.take_over || is_confirmed;
+    return;
+  }
+  if (!is_confirmed) {
+    confirm_takeover(run.folder(), options, runtime);
+  } else if (!options.hand_over) {
+    say(front_end_text(runtime, "team/takeover_text", {folder_table(run.folder()), true}) + "\n");
+  }
+  take_over_fetched(run);
 }
 
 void confirm_lost_copy(const RunJournal& run, const Error& error, const RunOptions& options) {

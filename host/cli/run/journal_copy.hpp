@@ -18,6 +18,9 @@ std::string fetch_team_run(const std::string& name, const SessionOptions& sessio
 
 /// Shows a fetched run and asks, unless --take-over has answered. Throws Error if it is not to be taken over.
 void confirm_takeover(const journal::RunFolder& folder, const RunOptions& options, Runtime& runtime);
+/// For a run that another machine had last: compares its journal with the records on its hosts, asks if they cannot
+/// confirm it, and takes a fetched run over. Throws Error.
+void take_over(journal::RunJournal& run, RunOptions& options, Runtime& runtime);
 /// Asks whether the run may leave the copy that has failed with `error`, unless --take-over has answered. Throws Error.
 void confirm_lost_copy(const journal::RunJournal& run, const Error& error, const RunOptions& options);
 /// Fences the machine that had the fetched run, and connects the copy. Throws Error if a colleague was faster.

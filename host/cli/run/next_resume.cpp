@@ -21,6 +21,7 @@ struct NextResume {
   std::string run;
   std::vector<std::string> options;
   bool was_chosen = false;
+  bool keeps_options = false;  ///< of `opshost run`
 };
 
 NextResume& next_resume() {
@@ -42,10 +43,20 @@ void resume_at_exit(const std::string& run, const std::vector<std::string>& opti
   next_resume().options = options;
 }
 
+void resume_with_same_options(const std::string& run) {
+  next_resume().run = run;
+  next_resume().keeps_options = true;
+}
+
 void start_next_resume(std::span<char*> command_line) {
-  const auto& [folder, run, options, was_chosen] = next_resume();
+  const auto& [folder, run, options, was_chosen, keeps_options] = next_resume();
   if (run.empty()) return;
   std::vector<std::string> words(command_line.begin(), command_line.end());
+  if (keeps_options) {
+    std::erase(words, "--unchecked");
+    words[1] = run;
+    words.insert(words.begin() + 1, "resume");
+  }
   if (words[1] != "resume") words = {words[0], "resume", run};
   if (was_chosen) words.insert(words.begin() + 2, run);
   // A timer may have started another run while the operator was thinking.

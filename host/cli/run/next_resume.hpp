@@ -14,6 +14,9 @@ void note_chosen_run();
 
 void resume_at_exit(const std::string& run, const std::vector<std::string>& options);
 
+/// For `opshost run --as-planned FILE`, whose further words are all options of `resume`, too.
+void resume_with_same_options(const std::string& run);
+
 /// Call it when the command has released the run. Returns if no resume was requested, or if it cannot be started.
 void start_next_resume(std::span<char*> command_line);
 

@@ -265,10 +265,6 @@ int take_on(const journal::RunFolder& folder, const std::string& asked, const Se
   // A fetched journal is only data, so it can undo nothing without the script, not even in a plan.
   if (has_old_rules && journal::fetched_records(folder) > 0)
     throw journal::refusal_of_old_rules(run->history(), folder.id);
-  if (!plans && journal::awaits_takeover(folder, run->history())) {
-    confirm_takeover(folder, options, runtime);
-    take_over_fetched(*run);
-  }
   const auto plan = plans || mode == "rollback" ? nullptr : read_plan_for(*run, options);
   Value ignored_runs;
   Value refusal;
@@ -336,7 +332,10 @@ int take_on(const journal::RunFolder& folder, const std::string& asked, const Se
   if (!refusal.is_null()) request.emplace_back("refusal", refusal);
   const bool is_fleet = journal::is_fleet(run->history());
   if (plans && is_fleet) run->history() = journal::history_with_shards(folder);
-  if (!plans && !is_fleet) settle_journal_copy(*run, options);
+  if (!plans && !is_fleet) {
+    take_over(*run, options, runtime);
+    settle_journal_copy(*run, options);
+  }
   if (!plans) runtime.gate().journal = run;
   runtime.vm().context().run = run.get();
   return then(runtime, procedure, std::move(request));
@@ -406,7 +405,8 @@ int with_reopened_run(const std::string& name, const std::string& mode, const Se
     const Outcome outcome{.error = error, .exit_code = exit_code_of(error)};
     // These errors come after the journal was read. The others are about the journal, or about the choice of the run.
     const bool is_refusal = error.code() == "procedure.no_return" || error.code() == "procedure.refused";
-    const bool has_alternatives = is_refusal && error.detail().field("oldest_run") == nullptr;
+    const bool has_alternatives = is_refusal && error.detail().field("oldest_run") == nullptr &&
+                                  error.detail().field("is_outdated_copy") == nullptr;
     if (!has_alternatives) return report(outcome, session, *runtime);
     report_refusal(outcome, folder, session, *runtime);
     return outcome.exit_code;
@@ -445,7 +445,9 @@ Command resume_command(const Modules& modules) {
                                         : "resume takes only RUN, and the run keeps its parameters; remove \"" +
                                               printable(redact(arguments[1])) + "\"");
     }
-    const auto name = arguments.empty() ? choose_unfinished_run(*rollback) : arguments.front();
+    const auto name = !arguments.empty()    ? arguments.front()
+                      : options->as_planned ? run_of_plan(*options, *session, modules)
+                                            : choose_unfinished_run(*rollback);
     if (!name) {
       say("opshost: no run was chosen; nothing was changed\n");
       return static_cast<int>(ExitCode::refused);

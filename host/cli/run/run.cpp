@@ -9,16 +9,20 @@
 #include "host/cli/project.hpp"
 #include "host/cli/repl/consent.hpp"
 #include "host/cli/run/journal_copy.hpp"
+#include "host/cli/run/next_resume.hpp"
 #include "host/cli/run/overlooked.hpp"
 #include "host/cli/run/procedure_run.hpp"
 #include "host/cli/run/script_options.hpp"
 #include "host/cli/scripts/describe.hpp"
 #include "host/cli/stdout_damage.hpp"
+#include "host/runtime/base/exit_codes.hpp"
+#include "host/runtime/base/text/json_text.hpp"
 #include "host/runtime/base/virtual_clock.hpp"
 #include "host/runtime/declare/procedure.hpp"
 #include "host/runtime/journal/script_journal.hpp"
 #include "host/runtime/log/log.hpp"
 #include "host/runtime/lua/protect.hpp"
+#include "host/runtime/terminal/output.hpp"
 
 namespace opshost::cli {
 
@@ -68,11 +72,19 @@ void take_options_of_triage(std::vector<std::string>& arguments, std::vector<Opt
   take_options(arguments, ours, {});
 }
 
-/// Returns the exit code if the plan of --as-planned is used up.
+/// Returns the exit code if the plan of --as-planned has a run already.
 std::optional<int> follow_plan(const RunOptions& options, const SessionOptions& session, Runtime& runtime) {
   try {
-    hold_to_plan(options, runtime);
-    return std::nullopt;
+    const auto earlier = hold_to_plan(options, runtime);
+    if (earlier.is_null()) return std::nullopt;
+    const auto id = text_field(earlier, "id");
+    say("opshost: " + text_field(earlier, "message") + "\n");
+    if (earlier.field("is_open") != nullptr) {
+      resume_with_same_options(id);
+      return static_cast<int>(ExitCode::refused);  // only if the resume cannot be started
+    }
+    if (session.json) standard_output().write(json_text(ValueMap{{"run", id}, {"state", "done"}}) + "\n");
+    return 0;
   } catch (const Error& error) {
     if (error.code() != "gate.not_planned") throw;
     return report_error(error, session, runtime);
@@ -167,6 +179,7 @@ Command run_command(const Modules& modules) {
   for (auto& option : watching_options(*options)) command.options.push_back(std::move(option));
   command.options.push_back(as_planned_option(*options));
   command.options.push_back(journal_copy_option(*options));
+  command.options.push_back(take_over_option(*options));
   for (auto& option : fleet_options(*options)) command.options.push_back(std::move(option));
   command.options.push_back(unchecked_option(session));
   for (auto& option : mask_options()) command.options.push_back(std::move(option));

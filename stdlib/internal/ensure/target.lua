@@ -102,10 +102,12 @@ function Target:warn(text) native.warn((self.name and self.name .. ": " or "") .
 ---@param scope table
 ---@return any
 function Target:send(verb, command, scope)
-  local script, stdin = PROLOGUE .. command.script, command.stdin
-  if #command.script > LONGEST_ARGUMENT then
+  local fence_test = verb == "run" and self.kind == "Host" and native.internal("process/ready_steps").fence_test
+  local body = (fence_test or "") .. command.script
+  local script, stdin = PROLOGUE .. body, command.stdin
+  if #body > LONGEST_ARGUMENT then
     script = Target.FROM_STDIN
-    stdin = command.script:gsub("[\\\n]", { ["\\"] = "\\\\", ["\n"] = "\\n" }) .. "\n" .. (stdin or "")
+    stdin = body:gsub("[\\\n]", { ["\\"] = "\\\\", ["\n"] = "\\n" }) .. "\n" .. (stdin or "")
   end
   local options = { as_user = self.options.as_user, container = self.options.container, timeout = command.timeout,
     stdin = stdin and native.hidden_text(stdin, "ops.ensure"), max_output = "64MiB",

@@ -13,6 +13,7 @@ local text = native.internal("front/text")
 ---@field last_time string
 ---@field last_order_time string
 ---@field who table?  of its last process, unless the run has ended
+---@field who_text string?
 ---@field process { pid: integer, host: string, user: string }?  of a live run
 
 local list = {}
@@ -50,8 +51,8 @@ function list.each(next_folder, visit)
   return abandoned, is_denied
 end
 
-local MEMBERS = { "run", "procedure", "state", "unfinished", "targets", "target_list", "began", "last", "who", "owed",
-  "process", "pending", "refused" }
+local MEMBERS = { "run", "procedure", "state", "unfinished", "targets", "target_list", "began", "last", "who",
+  "now_with", "owed", "process", "pending", "refused" }
 
 ---@param run history.Summary
 ---@return table
@@ -59,9 +60,11 @@ local function fields_of(run)
   local start = run.start
   local targets = start.targets and start.targets[1] and start.targets or native.parse_json("[]")
   local skipped = native.internal("journal/run").pending_lines(run)
+  local now_with = run.unfinished and run.who_text ~= "" and run.who_text ~= start.who_text and run.who_text or nil
   return { run = run.folder.id, procedure = start.procedure, state = run.state, unfinished = run.unfinished,
     targets = table.concat(targets, " "), target_list = targets, began = start.t, last = run.last_time,
-    who = start.who_text or "", by = start.who_text or "", owed = run.owed, process = run.process,
+    who = start.who_text or "", now_with = now_with, owed = run.owed, process = run.process,
+    by = text.join(", now ", start.who_text or "", now_with),
     refused = run.state ~= "done" and native.internal("operator/refusals").of(run.folder) or nil,
     pending = run.pending[1] and run.pending, owes = table.concat(text.append(skipped, run.owed), ", ") }
 end

@@ -177,6 +177,8 @@ notes.asked_in_block = mark "asked in a block: <question>"
 notes.ordered_task = fact "manual task with an undo: <task>"
 --- The menu of a failed step was opened. It only makes the records before it durable.
 notes.menu = mark "menu"
+--- { is_open }: a run with a copy of its journal waits for an answer at its terminal, or has got it.
+notes.at_question = mark "at a question"
 --- The operator has skipped this host with --skip-host.
 notes.skipped_item = fact "<item>/skipped by the operator"
 

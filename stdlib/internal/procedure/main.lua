@@ -253,6 +253,9 @@ end
 local function plan_rollback(definition, p, refusal)
   -- The replay reads the journal, and must leave it and the locks of the hosts as they are.
   native.set_dry_run("no records")
+  if refusal and host_records then
+    native.internal("locks/other_runs/foreign_runs").named = (refusal.detail or {}).later_runs or {}
+  end
   local ok, failure = raw_pcall(settle, definition, p, true)
   if refusal then native.internal("rollback/all_reasons")(refusal, not ok and failure) end
   if not ok then raw_error(failure, 0) end
@@ -282,7 +285,7 @@ local function take_options(definition, request)
   run.resuming = request.mode ~= "run"
   run.options.answers = run.options.answers
     and native.internal("operator/questions/answers").parse(run.options.answers)
-  if run.options.plan_checksum then
+  if run.options.plan_checksum or run.resuming and run.options.as_planned then
     run.options.answers = native.internal("plan/saved_answers").add_to(run.options.answers,
       (native.saved_plan_inputs() or {}).questions)
   end

@@ -15,6 +15,8 @@ local held = {
   has_replaced = false,
   --- True if it has blocks of a replaced run.
   has_inherited = false,
+  ---@type fun(id: string)?  raises if another run has begun with the same saved plan (operator/plan_use.lua)
+  check_plan = nil,
 }
 
 --- True for a run or a plan that may make changes, and has no host in its parameters.

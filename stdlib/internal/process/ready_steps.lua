@@ -6,4 +6,6 @@ return {
   left_out = {},
   ---@type table<string, string?>  by host: the account of its ready steps
   accounts = {},
+  ---@type string?  precedes each script that changes an ssh host, and fails after a takeover
+  fence_test = nil,
 }

@@ -226,6 +226,7 @@ function rollback.run(after_failure)
   show_earlier_undos()
   local list = undo_list(after_failure)
   local undos = entries_of(list)
+  native.internal("engine/replay/lost_variables").refuse(undos)
   local is_automatic = after_failure and run.on_failure == "rollback" or run.options.obstacles == "postpone"
   local preconditions = Preconditions.new(undos, is_automatic)
   local has_looked, blocked_items = raw_pcall(look_ahead.run, undos, scope_of, after_failure)
@@ -233,7 +234,6 @@ function rollback.run(after_failure)
   local has_left_item = false
   first_questions.ask(undos, is_automatic)
   if not native.rolling_back() then native.record("rollback", { state = "begun" }, true) end
-  native.internal("engine/replay/lost_variables").record(undos)
   irreversible.record_unlisted(list.without_undo)
   skips.has_pending = false
   for _, work in ipairs(list.skipped) do skips.add_pending(step_kind.undo_of(work.path), work.host) end
@@ -346,6 +346,7 @@ function rollback.plan()
   if held.has_host_records then host_records().check_rollback() end
   local list = undo_list(false)
   local undos = entries_of(list)
+  native.internal("engine/replay/lost_variables").refuse(undos)
   if run.handlers[1] or run.blocks[1] then look_ahead.for_plan(undos, scope_of) end
   obstacles.begin_pass()
   first_questions.plan(undos)

@@ -61,6 +61,35 @@ function answers.later_runs(given)
   return native.internal("team/later_run_check")(native.find_run(given.id), given.options)
 end
 
+---@param given { checksum: string, saved: string?, except: string? }
+---@return history.PlanRun[]
+function answers.plan_runs(given)
+  return native.internal("journal/plan_runs")(given.checksum, given.saved, given.except)
+end
+
+--- The state of a run that needs no resume; nil: it is unfinished, or unknown.
+---@param given { id: string }
+---@return string?
+function answers.final_state(given)
+  local summary = answers.find { name = given.id } == given.id and index.summary(native.find_run(given.id))
+  return summary and not summary.unfinished and summary.state or nil
+end
+
+--- Lets the receiver of a run end its connection (host/runtime/journal/copy/receiver.cpp). False: the run is working.
+---@param given { id: string }
+---@return boolean
+function answers.revoke(given)
+  local folder = native.find_run(given.id)
+  local run = native.internal("journal/run").read(folder)
+  local mark = native.internal("journal/notes").at_question():last_in(run)
+  local is_waiting = mark and mark.is_open and mark.session == run.sessions[#run.sessions]
+  local function is_in_flight(change) return not change.answered and change.record > mark.session.first.n end
+  if not is_waiting or text.any(run.changes, is_in_flight) then return false end
+  local failure = native.put_state_file(folder.path .. "/revoke", "")
+  if failure then text.fail("journal.copy_lost", "cannot write in %s: %s", folder.path, failure) end
+  return true
+end
+
 --- As ensure/steps/rebooted.lua reads it from a host.
 ---@return string
 function answers.boot()

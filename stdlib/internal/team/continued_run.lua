@@ -9,12 +9,14 @@ local POLL_SECONDS = 0.3
 --- A live run reports every 2 s, and the machine drops one that has been silent for 20 s.
 local USUAL_SILENCE_MS, LONGEST_WAIT = 4000, 30
 
---- Waits until a silent connection has ended. Raises as soon as the run reports.
+--- Waits until a silent connection has ended, or one that only waits at a question. Raises as soon as the run reports.
 ---@param id string
 ---@param state team.CopyState
+---@param takes_over boolean?  the operator has given --take-over
 ---@return team.CopyState
-local function await_disconnection(id, state)
+local function await_disconnection(id, state, takes_over)
   local began, has_warned = native.now(), false
+  local is_revoked = state.word == "busy" and takes_over and machine.ask("revoke", { id = id })
   while state.word == "busy" do
     if state.silent_ms > USUAL_SILENCE_MS and not has_warned then
       has_warned = true
@@ -24,9 +26,10 @@ local function await_disconnection(id, state)
     local before = state
     state = native.state_of_copy(id) or state
     local has_reported, is_overdue = state.silent_ms <= before.silent_ms, native.now() - began > LONGEST_WAIT
-    if state.word == "busy" and (has_reported or is_overdue) then
+    if state.word == "busy" and (has_reported and not is_revoked or is_overdue) then
       text.fail("procedure.run_busy", "%s is working on the run %s, which is connected to %s; `opshost watch %s`"
-        .. " follows it", state.who, id, native.copy_target(), id)
+        .. " follows it%s", state.who, id, native.copy_target(), id,
+        takes_over and "" or ". If it only waits at a question, --take-over takes it")
     end
   end
   return state
@@ -45,7 +48,7 @@ return function(name, given)
     if not folder and not state then
       error(failure or native.new_error("usage.run", ("the run %s has no record yet"):format(id)), 0)
     end
-    if state and not state.is_own then state = await_disconnection(id, state) end
+    if state and not state.is_own then state = await_disconnection(id, state, given.takes_over) end
     if state and state.word == "taken" and not folder then
       text.fail("journal.copy_taken", "the run %s has its only journal on %s: it was begun or resumed there", id,
         native.copy_target())

@@ -14,6 +14,9 @@ local fetched = {
   --- The paths of the steps that other machines have begun.
   ---@type table<string, true?>
   steps = {},
+  --- True if this machine uses the same account on that host. The records on the hosts tell that (host_records.lua).
+  ---@type fun(host: string?, account: string?): boolean
+  is_own_account = function() return false end,
 }
 
 local checkout, last_record = "", 0

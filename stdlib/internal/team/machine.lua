@@ -15,6 +15,7 @@ local LOGIN_FILE = "/copy-login"
 ---@class team.Given
 ---@field target string?
 ---@field without_copy boolean?
+---@field takes_over boolean?
 ---@field project string?
 ---@field checkout string?
 ---@field inventory string?

@@ -10,8 +10,9 @@ local MOST_LISTED = 20
 local function shortened(list) return text.first_of(list, MOST_LISTED) end
 
 ---@param folder history.Folder
+---@param is_confirmed boolean?  no question follows
 ---@return string
-return function(folder)
+return function(folder, is_confirmed)
   local run = native.internal("journal/run").read(folder)
   local start, last = run.start, run.sessions[#run.sessions].first
   local lines = { ("Taking over the run %s from %s:"):format(run.id, last.who_text) }
@@ -34,9 +35,10 @@ return function(folder)
     return not change.answered and ("%s: %s"):format(change.step, change.call)
   end)
   for _, line in ipairs(shortened(open)) do add("in doubt", line) end
-  lines[#lines + 1] = open[1] and ("%s may still send what is in doubt, but no further change."):format(run.machine)
+  lines[#lines + 1] = open[1] and ("%s can begin no further change. If one in doubt is no ssh command, it may still"
+    .. " arrive."):format(run.machine)
   lines[#lines + 1] = (start.uses or {})["local"] and "The procedure uses `local`, which is this machine from now on."
-  lines[#lines + 1] = ("The takeover is safe only if the run has not continued on %s without its copy.")
-    :format(run.machine)
+  lines[#lines + 1] = not is_confirmed and ("No record on a host can confirm this journal. The takeover is safe only"
+    .. " if the run has not continued on %s without its copy."):format(run.machine) or nil
   return table.concat(text.map(lines, function(line) return native.printable(line) end), "\n")
 end

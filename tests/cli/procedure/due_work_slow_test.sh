@@ -87,14 +87,20 @@ exits 0 "whose rollback asks nothing"
 
 with_variable
 run run p.lua
-rm "$OPSHOST_STATE"/runs/*/variables-*
+mv "$OPSHOST_STATE"/runs/*/variables-* .
 run resume last --rollback
-exits 3 "a rollback without the variables"
+exits 2 "a rollback without the variables"
 mentions 'the undo of "switch" lacks old'
+holds "the other undo is not named" test "$(grep -c 'undo of "other"' "$TMPDIR/stderr")" = 0
+: >log
 run resume last --rollback --answer "$(grep -o "switch (variables)@[0-9a-f]*=continue" "$TMPDIR/stderr" | head -n 1)"
-exits 7 "is not complete"
-mentions 'perhaps "switch": its undo lacks the value of old'
-holds "the other undo is not named" test "$(grep -c 'perhaps "other"' "$TMPDIR/stderr")" = 0
+exits 2 "no answer calls that undo"
+logged ""
+eval "run $(sed -n 's/^To roll back the rest now.*: opshost //p' "$TMPDIR/stderr")"
+exits 7 "the printed command leaves it pending"
+mv variables-* "$OPSHOST_STATE"/runs/*/
+run resume last
+exits 0 "for the owner"
 
 procedure_2 "local old
 ctx:step('block', function() machine.run { 'sh', '-c', 'cd \"\$OPSHOST_STATE\"/runs/*/ && mkdir variables-\$(id -u)' } end)

@@ -2,6 +2,7 @@
 
 The fault comes with the given sync of records: when they are sent, when the receiver has synced them, or when the run
 has been told so. The receiver ends then, as it does after 20 s of silence. The link ends when TEAM/back exists.
+The fault `cancel` only sends SIGTERM. Without `sync`, it is the first one with the `text`.
 """
 import json
 import os
@@ -25,7 +26,7 @@ def forward_answers():
 
 
 def fail():
-    if FAULT["kind"] != "cut":
+    if FAULT["kind"] in ("kill", "freeze"):
         os.kill(RUN, signal.SIGKILL if FAULT["kind"] == "kill" else signal.SIGSTOP)
     if FAULT["moment"] == "told" and FAULT["kind"] != "kill":
         os.write(1, b"opshost-copy synced\n")
@@ -42,7 +43,13 @@ def forward_requests():
         word, size = line.split()[:2]
         request = line + sys.stdin.buffer.read(int(size))
         syncs += word == b"records" and int(size) > 0
-        if syncs == FAULT["sync"]:
+        if "sync" not in FAULT and word == b"records" and FAULT["text"].encode() in request:
+            FAULT["sync"] = syncs
+        if syncs == FAULT.get("sync") and FAULT["kind"] == "cancel":
+            FAULT["sync"] = None
+            open(f"{TEAM}/faulted", "w").close()
+            os.kill(RUN, signal.SIGTERM)
+        if syncs == FAULT.get("sync"):
             is_due.set()
             if FAULT["moment"] == "sent":
                 return fail()

@@ -221,6 +221,10 @@ class Receiver {
       if (!text) break;
       request.text = std::move(*text);
       if (lock_) (void)::utimensat(AT_FDCWD, mark_path(run_).c_str(), nullptr, 0);
+      if (is_revoked(request)) {
+        tell_sender("revoked");
+        break;
+      }
       if (!serve_any(request) && !(lock_ && serve_run(request))) not_understood(*line);
     }
     // The run was refused before its first record.
@@ -237,6 +241,11 @@ class Receiver {
 
     [[nodiscard]] Value value() const { return from_journal_form(parse_json(text).value_or(Value())); }
   };
+
+  /// True if a colleague wants the run (stdlib/internal/team/answers.lua), and it has reported without a new record.
+  [[nodiscard]] bool is_revoked(const Request& request) const {
+    return lock_ && request.word == "records" && ::unlink((run_.path + "/revoke").c_str()) == 0 && request.text.empty();
+  }
 
   bool serve_any(const Request& request) {
     if (request.word == "ask") {

@@ -12,7 +12,7 @@
 //   unlock                no answer
 //   value NAME            a file in values/; no answer
 //   private NAME OFFSET   the end of a file with variables; no answer. `forget NAME` deletes one
-//   records               synced
+//   records               synced; or revoked, which ends the connection of a run that waits at a question
 //   remove                removed
 #include <functional>
 #include <string>

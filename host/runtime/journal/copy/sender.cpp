@@ -165,7 +165,10 @@ void CopySender::send_up_to(std::uint64_t size) {
   for (const auto& name : values_) requests += copy_request("value", read_own(name, 0, own_size(name)), name);
   const auto records = read_own(kJournalName, sent_, size > sent_ ? size - sent_ : 0);
   link_->send(requests + copy_request("records", records));
-  if (link_->answer() != "synced") link_->fail("did not confirm its records");
+  const auto answer = link_->answer();
+  is_revoked_ = answer == "revoked";
+  if (is_revoked_) return link_.reset();
+  if (answer != "synced") link_->fail("did not confirm its records");
   values_.clear();
   sent_ += records.size();
 }
@@ -212,7 +215,10 @@ std::optional<Error> CopySender::catch_up(std::uint64_t size) {
 }
 
 // Nothing waits for this. If a failure lasts, the next record meets it too, and reports it.
-void CopySender::keep_alive() { (void)catch_up(0); }
+void CopySender::keep_alive() {
+  if (is_revoked_) return note_report();
+  (void)catch_up(0);
+}
 
 void CopySender::lock(const std::vector<std::string>& targets, const Sharers& sharers) {
   if (!may_connect_ || targets.empty()) return;

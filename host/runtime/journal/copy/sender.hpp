@@ -14,7 +14,7 @@
 //   the fence: the journal there is no longer a beginning of this one, so this one gets no further record to it.
 // - A resume that gives up the copy has it deleted first.
 // - No program can tell a machine that is dead from one that is cut off, with a change on its way or a resume of its
-//   own. So wherever the other journal cannot be asked, a person is (host/cli/run/journal_copy.hpp).
+//   own. So the records on the hosts are asked, or else a person (stdlib/internal/team/takeover_check.lua).
 #include <atomic>
 #include <chrono>
 #include <cstdint>
@@ -99,6 +99,8 @@ class CopySender {
   std::vector<std::string> locked_;
   Sharers sharers_;
   bool is_optional_ = false;
+  /// A colleague is taking the run over. Only the next record connects again, and finds out whether that is done.
+  std::atomic<bool> is_revoked_ = false;
   std::optional<Error> left_;
   std::mutex mutex_;
 };

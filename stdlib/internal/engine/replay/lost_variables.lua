@@ -1,5 +1,5 @@
--- Which undos use a variable that a rollback could not restore. Their result is unknown, so the rollback ends with
--- exit code 7.
+-- Which undos use a variable that a rollback could not restore. Such an undo is never called: without its value, a
+-- command may empty a file instead of restoring it.
 local native = ...
 
 local run = native.internal("process/run")
@@ -8,6 +8,8 @@ local step_kind = native.internal("step_kind")
 local text = native.internal("front/text")
 
 local lost_variables = {}
+
+local MOST_NAMED = 20
 
 --- The name of each, by the id of its upvalue: the hosts of a loop have variables of their own with equal names.
 ---@type table<any, string?>
@@ -35,26 +37,28 @@ local function used_by(undo)
   return used[1] and table.concat(text.unique(used), ", ")
 end
 
---- A line for each undo that the script has reached so far, and that uses one.
----@return string
-function lost_variables.lines()
-  return table.concat(text.map(text.keys(run.undos), function(path)
-    local used = used_by(run.undos[path].options.undo)
-    return used and ('  the undo of "%s" lacks %s\n'):format(path, used)
-  end))
-end
-
---- Call it before the rollback's first undo.
----@param undos procedure.Undo[]
-function lost_variables.record(undos)
+--- Ends the rollback if one of these undos uses a lost variable. Earlier undos may depend on it.
+---@param undos procedure.Undo[]  with the paths of their steps, or of their undos
+---@param answer history.Option?  for the open question about the variables
+function lost_variables.refuse(undos, answer)
+  local skips, lines, steps = native.internal("operator/questions/skips"), {}, {}
   for _, undo in ipairs(next(names) and undos or {}) do
-    local used = not undo.block_action and used_by(undo.options.undo_of_script or undo.options.undo)
     local step = step_kind.forward(undo.path)
-    if used then
-      native.internal("process/obstacles").record(step .. " (variables)",
-        { what = ('perhaps "%s"'):format(step), reason = "its undo lacks the value of " .. used })
-    end
+    local is_due = not undo.block_action and not skips.steps[step] and not undo.frame.is_left_out
+      and not (native.step_state(step_kind.undo_of(step)) or {}).finished
+    local used = is_due and used_by(undo.options.undo_of_script or undo.options.undo)
+    if used then steps[#steps + 1], lines[#lines + 1] = step, ('the undo of "%s" lacks %s'):format(step, used) end
   end
+  if not steps[1] then return end
+  local command = native.internal("operator/command")
+  local base = native.internal("operator/questions/answers").resume_command()
+  local without = command.plus(command.with(base, "--skip-step", steps), { answer })
+  local way_on = text.any(undos, function(undo) return undo.frame.forbid_skips end) and ""
+    or "\nTo roll back the rest now, and leave these undos pending: " .. command.line(without)
+  run.abort(native.new_error("procedure.no_value", "variables of the run cannot be restored here, so nothing was"
+    .. " undone:" .. text.listing(lines, MOST_NAMED) .. "\nRoll back as the user and on the machine that began the run,"
+    .. " or set the values in the script and add --edited." .. way_on,
+    { detail = { internal = { hints = { advice = "", says_nothing_done = true } } } }))
 end
 
 return lost_variables

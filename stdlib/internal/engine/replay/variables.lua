@@ -117,17 +117,15 @@ function variables.begin_restoration(path, roots)
   return self
 end
 
---- Notes the lost variables for a rollback, and returns the lines for its question.
+--- Notes the lost variables for a rollback.
 ---@param restoration procedure.Restoration
----@return string
 local function note_for_rollback(restoration)
-  if not run.rolls_back then return "" end
+  if not run.rolls_back then return end
   local mark = restoration.mark
   local is_restored = restoration.stored and restoration.position > #restoration.stored
   local lost = text.append({}, is_restored and restoration.conflicts or mark.names or {})
-  local lost_variables = native.internal("engine/replay/lost_variables")
-  lost_variables.add(restoration.roots, text.append(text.append(lost, mark.skipped or {}), mark.lost or {}))
-  return lost_variables.lines()
+  native.internal("engine/replay/lost_variables").add(restoration.roots,
+    text.append(text.append(lost, mark.skipped or {}), mark.lost or {}))
 end
 
 --- A run that is done without a change has no use for its variables, so they are deleted.
@@ -144,14 +142,20 @@ function variables.confirm()
   while incomplete[1] do
     local one = incomplete[1]
     local loss = advance(one)
-    local undos = loss and note_for_rollback(one)
+    if loss then note_for_rollback(one) end
     accepts_losses = accepts_losses or loss ~= nil and has_nothing_to_undo()
     if loss and not accepts_losses then
-      doubt.ask("variables", { path = one.path, subject = loss,
-        text = ('"%s" has set variables that cannot be restored:\n  %s\n%sLater steps, undos and clean-ups would use'
+      local question = doubt.about("variables", { path = one.path, subject = loss,
+        text = ('"%s" has set variables that cannot be restored:\n  %s\nLater steps, undos and clean-ups would use'
           .. " the values from before it. Continue as the user and on the machine that began the run, or set the values"
-          .. " in the script and add --edited.\n"):format(one.path, loss, undos),
+          .. " in the script and add --edited.\n"):format(one.path, loss),
         choices = { "continue" }, in_tests = "continue" })
+      if run.rolls_back and not native.is_plan() and not doubt.given_for(question) then
+        native.internal("engine/replay/lost_variables").refuse(text.map(text.keys(run.undos), function(path)
+          return run.undos[path]
+        end), native.internal("operator/command").answer(question.key, "continue"))
+      end
+      doubt.halt(question)
       accepts_losses = true
     end
     if incomplete[1] == one then table.remove(incomplete, 1) end

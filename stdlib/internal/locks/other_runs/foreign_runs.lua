@@ -22,6 +22,9 @@ local foreign_runs = {
   --- Reads and returns the records of the hosts that this run has yet to reach. host_records.lua sets it.
   ---@type fun(): others.HostRecord[]
   read_unreached = nil,
+  --- The later runs that the refusal of this rollback has already.
+  ---@type string[]
+  named = {},
 }
 
 local MEANINGS = {
@@ -139,7 +142,7 @@ local function later_run(record, other, place)
   local is_foreign = foreign_runs.is_foreign(other)
   -- Resumes and rollbacks have compared the journals, and locks keep live runs apart.
   local is_watched = not is_foreign and (run.resuming or run.mode ~= "run" or other.state == "working")
-  if other.id == run.id or is_watched then return nil end
+  if other.id == run.id or is_watched or text.find(foreign_runs.named, other.id) then return nil end
   local order = is_foreign and recorded_runs.order(record.runs, other, place) or other.id > run.id and "later"
   if not order or order == "earlier" then return nil end
   local facts = facts_of(record, other)
@@ -183,10 +186,28 @@ local function later_runs(records)
   return found
 end
 
+--- The error for a new run whose saved plan another machine has used; nil: none has.
+---@param records others.HostRecord[]  as they were just read
+---@return table?
+function foreign_runs.plan_refusal(records)
+  local plan = not run.resuming and run.mode == "run" and assert(record_setup.own).plan
+  return text.first(plan and records or {}, function(record)
+    local other = text.find(record.runs and record.runs.list or {}, plan, "plan")
+    if not other or other.id == run.id then return nil end
+    local use = ("the saved plan has already run: the record on %s shows that %s has sent an unrepeatable change of it"
+      .. " (%s, %s)"):format(record.host, unfinished.name(other), other.is_unfinished and "not finished" or other.state,
+      other.last.time)
+    local advice = not other.is_unfinished and "To make the changes again, save a new plan"
+      or unfinished.takeover(other) or "Finish that run on its machine, or save a new plan"
+    return native.new_error("gate.not_planned", use .. ". " .. advice)
+  end)
+end
+
 --- The error for a run that could overwrite later runs; nil: there are none, or they are ignored.
 ---@param records others.HostRecord[]  as they were just read
 ---@return table?
 function foreign_runs.refusal(records)
+  for _, record in ipairs(records) do native.internal("locks/other_runs/given_up").apply_copy(record) end
   local later = later_runs(records)
   if not later[1] then return nil end
   local refuse = native.internal("journal/other_runs/later_runs")
@@ -285,7 +306,7 @@ end
 ---@return boolean  false: the operator has just answered, so the record must be read again
 function foreign_runs.allow(record)
   if not record.runs then return true end
-  local refusal = foreign_runs.refusal { record }
+  local refusal = foreign_runs.plan_refusal { record } or foreign_runs.refusal { record }
   if not refusal then look_elsewhere(record) end
   local in_way = text.map(record.runs.list, function(other) return needs_answer(record, other) and other end)
   if not refusal and not in_way[1] then

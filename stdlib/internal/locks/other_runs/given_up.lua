@@ -31,6 +31,29 @@ function given_up.end_in(record)
   return nil
 end
 
+--- By the id of a run: what the team's copy has said; false: it is not over.
+---@type table<string, string|false|nil>
+local final_states = {}
+
+--- Ends the foreign runs that the team's copy knows as over. Their last entry was lost, or their host was down.
+---@param record others.HostRecord  as it was just read
+function given_up.apply_copy(record)
+  for _, other in ipairs(native.copy_target() and record.runs and record.runs.list or {}) do
+    local is_open = other.is_unfinished or other.blocks[1] or other.ending and other.state ~= "rolled back"
+    if is_open and other.last.copy and other.id ~= run.id and not unfinished.local_folder(other.id) then
+      if final_states[other.id] == nil then
+        local machine = native.internal("team/machine")
+        final_states[other.id] = machine.try(machine.ask, "final_state", { id = other.id }) or false
+      end
+      local state = STATES[final_states[other.id]]
+      if state ~= nil and not native.is_plan() and (state or not other.ending) then
+        record:end_other(other, {}, state or nil)
+      end
+      if state ~= nil then other.state, other.is_unfinished, other.blocks = state or "ended", false, {} end
+    end
+  end
+end
+
 --- The records of the runs that this one has replaced, and of those that they have replaced.
 ---@param history history.Run
 ---@return others.HostRecord[]

@@ -25,12 +25,19 @@ local text = native.internal("front/text")
 ---@field is_claimed boolean?  this process has written that it is working there
 ---@field unused_claim { state: string?, blocks: string[], has_failed: boolean? }?  what to restore if no change follows
 ---@field is_outdated boolean?  the file lacks a change of these fields
+---@field has_used_plan boolean?  its entries say that the run has sent an unrepeatable change
+---@field is_fenced boolean?  this process has written `fences` there
 ---@field place integer?  of its handle among the held ones
 ---@field latch userdata?  while a fiber writes it
 local HostRecord = {
   --- The fields that all entries of this process have.
   ---@type table<string, any>
   common = {},
+  --- The processes of other machines whose changes may still arrive.
+  ---@type string[]
+  fences = {},
+  ---@type string?  see others.RecordSetup
+  plan = nil,
 }
 HostRecord.__index = HostRecord
 
@@ -105,13 +112,16 @@ function HostRecord:exchange(request)
     end)
   end
   request.key, request.account, request.password = self.file_key, self.account, self.password
+  request.fences = not self.is_fenced and HostRecord.fences or nil
   local reading
   if handle then reading, failure = record_file.exchange(handle, request) end
   if not reading then return failure or native.new_error("ssh.auth", "only the script can log in") end
+  self.is_fenced = true
   if not request.reads then return nil end
   -- Runs that begin in the same millisecond on two machines have the same id. A new run has only one process.
   for _, entry in ipairs(not (run.resuming or run.shard) and reading.entries or {}) do
     local is_of_twin = entry.run == HostRecord.common.run and entry.process ~= HostRecord.common.process
+      and not entry.is_taken_over
     if is_of_twin then entry.run = entry.run .. "_twin" end
   end
   self.runs = recorded_runs.of(reading)
@@ -141,6 +151,7 @@ function HostRecord:entry(fields)
   fields.host, fields.time, fields.locks = self.host, os.date("!%Y-%m-%dT%H:%M:%SZ"), self.locks == true
   fields.state, fields.blocks = fields.state or self.state, self.blocks[1] and self.blocks
   fields.subjects = self.subjects[1] and (fields.has_all_subjects and self.subjects or { self.subjects[1] })
+  fields.plan = self.has_used_plan and HostRecord.plan or nil
   self.is_outdated = nil
   notes.host_record(self.key):append { key = self.key, host = self.host, account = self.account,
     login = self.login, state = self.state, blocks = fields.blocks, locks = self.locks }

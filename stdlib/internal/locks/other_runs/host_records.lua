@@ -40,6 +40,8 @@ local is_exempt = {}
 --- The hosts on which the operator has chosen to go on without the record.
 ---@type table<string, true?>
 local is_waived = {}
+--- True if the run has had a copy of its journal, and continues without one.
+local has_left_copy = false
 
 ---@param record others.HostRecord
 ---@return others.HostRecord
@@ -142,6 +144,8 @@ local function find_later_runs(is_automatic)
   local failures = {}
   HostRecord.in_parallel(records, function(record)
     record.is_claimed = nil
+    -- A takeover from the outdated copy has to see this process, whichever hosts it changes.
+    if has_left_copy and record.state then record:write(nil, SHORT_WAIT) end
     failures[record] = record:read(is_automatic and SHORT_WAIT or nil)
   end)
   local refusal = foreign_runs.refusal(records)
@@ -150,17 +154,27 @@ local function find_later_runs(is_automatic)
   return nil
 end
 
---- Open once a resume or a rollback has looked for later runs.
+--- Without a copy, only the hosts know whether another machine has used the plan. The first change may be elsewhere.
+---@return table?  the error, if one has
+local function find_use_of_plan()
+  local names = text.append({}, text.keys(run.targets), native.internal("locks/other_runs/unfinished").MOST_ASKED)
+  local records = text.map(names, function(name) return not is_exempt[name] and host_records.of_host(name) end)
+  HostRecord.in_parallel(records, function(record) record:read(SHORT_WAIT) end)
+  return foreign_runs.plan_refusal(records)
+end
+
+--- Open once the process has looked for runs that forbid its first change.
 ---@type userdata?
 local checked
 
-local function check_resume()
-  if not run.resuming or run.shard then return end
+local function check_first_change()
+  local find = run.resuming and find_later_runs or HostRecord.plan and not HostRecord.common.copy and find_use_of_plan
+  if not find or run.shard then return end
   if checked then
     native.wait_latch(checked, "the check for later runs", true)
   else
     checked = native.latch()
-    local ok, refusal = native.pcall(find_later_runs)
+    local ok, refusal = native.pcall(find)
     native.open_latch(checked)
     if not ok then error(refusal, 0) end
     if refusal then run.abort(refusal) end
@@ -268,7 +282,9 @@ local function check_host(record, blocks, change, is_reachable)
   local lacks_block = text.any(blocks, function(block) return not text.find(record.blocks, block) end)
   -- If the run is killed, its first subject shows to which application its block belongs.
   local lacks_subject = blocks[1] and record.subjects[1] and not had_subject
-  local is_written = record.is_claimed and locks == record.locks and not lacks_block and not lacks_subject
+  local lacks_plan = HostRecord.plan and change.is_unrepeatable and not record.has_used_plan
+  local is_written = record.is_claimed and locks == record.locks and not (lacks_block or lacks_subject or lacks_plan)
+  record.has_used_plan = record.has_used_plan or lacks_plan
   local latch = native.latch()
   record.latch, record.locks = latch, locks
   local ok, failure = native.pcall(host_records.as_first_check, record, function()
@@ -313,7 +329,7 @@ end
 local function before_change(name, handle, ...)
   local step = native.step_path()
   if not step or step_kind.is_cleanup(step) or run.mode == "settle" or run.aborted then return end
-  check_resume()
+  check_first_change()
   if native.is_plan() then return end
   local change = own_work.note(step, name, handle, ...)
   local options_at = native.internal("ssh/default_user").OPTIONS_AT[name:match("^Host:(.*)") or ""]
@@ -354,7 +370,7 @@ end
 ---@param block procedure.Block
 local function enter(block)
   if open_blocks[block.path] or block:is_harmless() or run.mode == "settle" or run.aborted then return end
-  check_resume()
+  check_first_change()
   if native.is_plan() then return end
   local record = block.frame.item_host and host_records.of_host(block.frame.item_host)
   if record then host_records.claim_block(record, host_records.block_name(block, record)) end
@@ -394,15 +410,17 @@ end
 --- Call it when the whole run has reached that state.
 ---@param state "ended"|"rolled back"
 function host_records.finish(state)
-  local needs_history = not run.shard and (state == "rolled back" or run.resuming or held.has_replaced)
-  local history = needs_history and native.internal("journal/run").read(native.run_folder(), 0)
+  local needs_history = state == "rolled back" or run.resuming or held.has_replaced or HostRecord.plan
+  local history = needs_history and not run.shard and native.internal("journal/run").read(native.run_folder(), 0)
   local has_remains = state == "rolled back" and history and history:remains()[1] ~= nil or nil
+  local has_used_plan = HostRecord.plan and history and history:unrepeatable_change() ~= nil
   local has_all, failures = state == "ended" and not run.shard and own_work.has_known_subjects(), {}
   HostRecord.in_parallel(host_records.known(nil), function(record)
     if not run.shard and record.runs and record.runs.list[2] then
       native.internal("locks/other_runs/given_up").end_in(record)
     end
     if record.unused_claim then record:withdraw(SHORT_WAIT) end
+    record.has_used_plan = record.has_used_plan or has_used_plan
     local failure = record.state and record:write { state = state, has_remains = has_remains,
       has_all_subjects = has_all and not record:has_too_many_subjects() or nil }
     failures[record.host] = failure and NO_ANSWER[failure.code] and failure or failures[record.host]
@@ -431,17 +449,54 @@ function host_records.flush(has_failed)
   end)
 end
 
+--- True if this login finds the entries of the run on that host, so that it has the account of the first machine.
+---@param host string?
+---@param account string?
+---@return boolean
+local function is_own_account(host, account)
+  return text.any(by_host[host or ""] or {}, function(record)
+    if record.account ~= account then return false end
+    if not record.runs then record:read(SHORT_WAIT) end
+    return text.any(record.runs and record.runs.reading.entries or {}, function(entry)
+      return entry.run == run.id and not entry.is_taken_over
+    end)
+  end)
+end
+
+--- The processes of other machines that have recorded a change without an outcome.
+---@param history history.Run
+---@return string[]
+local function fences_of(history)
+  return text.map(history.sessions, function(session, number)
+    local next_first = (history.sessions[number + 1] or session).first.n
+    local has_open_change = text.any(text.keys(run.fetched.changes), function(id)
+      local change = run.fetched.changes[id]
+      return not change.answered and change.record > session.first.n and change.record < next_first
+    end)
+    return has_open_change and record_file.fence_of(history.id, record_setup.session_of(session))
+  end)
+end
+
 --- Call it when the journal is open.
 ---@param setup others.RecordSetup
 ---@param history history.Run?  nil in a shard
 function host_records.begin(setup, history)
   HostRecord.common = { format = 1, run = setup.run, procedure = setup.procedure, summary = setup.summary,
-    user = setup.user, machine = setup.machine, copy = setup.copy,
-    process = native.sha256(native.random_bytes(16)):sub(1, 8) }
+    user = setup.user, machine = setup.machine, copy = setup.copy, session = setup.session,
+    is_taken_over = run.fetched and true, process = native.sha256(native.random_bytes(16)):sub(1, 8) }
+  HostRecord.plan = setup.plan
+  if setup.copy and not native.seam and not native.is_plan() then
+    native.internal("process/ready_steps").fence_test =
+      record_file.fence_test(record_file.fence_of(setup.run, setup.session))
+  end
   if not run.resuming then own_work.begin() end
   history = run.resuming and (history or native.internal("journal/run").read(native.run_folder(), 0)) or nil
   for _, record in ipairs(history and HostRecord.of_journal(history) or {}) do add(record) end
   held.has_host_records = true
+  if not history or native.is_plan() then return end
+  has_left_copy = history.start.copy ~= nil and not setup.copy
+  if not run.fetched then return end
+  HostRecord.fences, run.fetched.is_own_account = fences_of(history), is_own_account
 end
 
 points.plug("locks/other_runs/host_records", {

@@ -15,6 +15,9 @@ local record_file = {
 ---@class others.Entry
 ---@field run string
 ---@field process string  a random word; a resume has a new one
+---@field session string?  see record_setup.session_of
+---@field is_taken_over boolean?  the process has got the run from another machine
+---@field plan string?  the run has sent an unrepeatable change of this saved plan
 ---@field procedure string
 ---@field summary string  a hash of the procedure's summary
 ---@field user string
@@ -53,14 +56,15 @@ local RUN_ID = "^%w[%w_-]*$"
 --- - `-e` comes before `-f`, because another run may create the file between the two tests.
 --- - The uptime comes last, so that it is fresh when it arrives.
 local SCRIPT = [[
-umask 077; IFS= read -r entry; IFS= read -r outdated; key=$2 most=$3 base=${HOME:-/nonexistent}/.opshost/runs
-jobs=${base%/*}/jobs
+umask 077; IFS= read -r entry; IFS= read -r outdated; key=$2 most=$3 fences=$4
+base=${HOME:-/nonexistent}/.opshost/runs; jobs=${base%/*}/jobs
 [ -z "$entry" ] || [ -d "$base" ] || mkdir -p "$base"
 if [ ! -O "$base" ] || [ ! -w "$base" ]; then
   base=/var/tmp/opshost-$(id -u); jobs=$base
   [ -z "$entry" ] || [ -d "$base" ] || mkdir "$base"
   [ ! -L "$base" ] && [ -O "$base" ] || exit 0
 fi
+for fence in $fences; do find "$base" -name 'taken.*' -mtime +7 -exec rm -f {} +; true >"$base/taken.$fence"; done
 read -r host </proc/sys/kernel/hostname || host=$(uname -n)
 read -r machine </etc/machine-id; read -r boot </proc/sys/kernel/random/boot_id; read -r uptime idle </proc/uptime
 is_own() {
@@ -163,12 +167,27 @@ function record_file.key_of(procedure)
   return native.sha256(name):sub(1, 16), name
 end
 
+--- A takeover writes a file with this name beside the record. The ready steps of that process then fail on the host.
+---@param run string
+---@param session string
+---@return string
+function record_file.fence_of(run, session) return run .. "." .. session end
+
+--- The first line for the script of a ready step.
+---@param fence string
+---@return string
+function record_file.fence_test(fence)
+  return ('for f in "${HOME:-}"/.opshost/runs/taken.%s /var/tmp/opshost-*/taken.%s; do [ ! -O "$f" ] || fail 74'
+    .. ' "another machine has taken the run over"; done; unset f\n'):format(fence, fence)
+end
+
 ---@class others.Request
 ---@field key string  of the procedure; "*" reads the files of all procedures
 ---@field account string?  nil: the login
 ---@field password any  for sudo
 ---@field entry table?  to append
 ---@field outdated string[]?  the runs whose entries are to be deleted
+---@field fences string[]?  see fence_of
 ---@field reads boolean?
 ---@field timeout number?  nil: that of the connection
 
@@ -181,7 +200,8 @@ function record_file.exchange(handle, request)
   local outdated = request.outdated and ('^$|"run":"(%s)"'):format(table.concat(request.outdated, "|"))
   local input = ("%s\n%s\n"):format(request.entry and native.json_text(request.entry) or "", outdated or "")
   -- With this name, the script runs in the open shell of ready steps (bindings/ssh/exec/kept_shell.cpp).
-  local argv = { "sh", "-c", SCRIPT, "ops.ensure", "", request.key, tostring(request.reads and MOST_BYTES or 0) }
+  local argv = { "sh", "-c", SCRIPT, "ops.ensure", "", request.key, tostring(request.reads and MOST_BYTES or 0),
+    table.concat(request.fences or {}, " ") }
   local options = { stdin = input, timeout = request.timeout, accept = "any", as_user = request.account or false,
     as_user_password = request.account and request.password or nil }
   local result, failure = record_file.quietly(handle.read, handle, argv, options)

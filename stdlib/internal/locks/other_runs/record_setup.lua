@@ -14,6 +14,8 @@ local VARIABLE, CHOICES = "OPSHOST_HOST_RECORDS", { "refuse", "off" }
 ---@field user string
 ---@field machine string
 ---@field copy string?
+---@field session string  see session_of
+---@field plan string?  the start of the checksum of the run's saved plan
 
 local record_setup = {
   ---@type string?  the result of `key` for this run or plan
@@ -44,6 +46,11 @@ function record_setup.key(definition, uses)
   return record_setup.own_key
 end
 
+--- Names a process in a way that every journal of its run can repeat.
+---@param session history.Session
+---@return string
+function record_setup.session_of(session) return native.sha256(session.first.n .. " " .. session.first.t):sub(1, 8) end
+
 --- Call it when the run has its id.
 ---@param definition { name: string, summary: string }
 ---@param history history.Run?  nil in a shard
@@ -52,8 +59,10 @@ function record_setup.begin(definition, history)
   if history then
     local _, name = native.internal("locks/other_runs/record_file").key_of(definition.name)
     local machine = (native.file_bytes("/proc/sys/kernel/hostname", 0, 255) or ""):match("%S+") or "an unknown machine"
+    local plan = history.start.plan_checksum or (history.start.plan or {}).sha256
     record_setup.own = { run = history.id, procedure = name, summary = native.sha256(definition.summary):sub(1, 8),
-      user = native.person(), machine = machine, copy = history.journal_copy ~= "" and history.journal_copy or nil }
+      user = native.person(), machine = machine, copy = history.journal_copy ~= "" and history.journal_copy or nil,
+      session = record_setup.session_of(history.sessions[#history.sessions]), plan = plan and plan:sub(1, 16) }
   else
     -- A shard writes as its fleet. It has no state directory, so it cannot tell which other runs are foreign.
     record_setup.own = run.shard.host_records

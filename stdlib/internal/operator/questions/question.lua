@@ -34,7 +34,14 @@ local question = {}
 local function at_terminal(ask)
   person.take("the answer to another question")
   local began = native.now()
-  local ok, answer = raw_pcall(ask)
+  local ok, answer = raw_pcall(function()
+    -- A colleague may take the run over meanwhile (team/answers.lua).
+    if not native.keeps_copy() then return ask() end
+    notes.at_question():record({ is_open = true }, true)
+    local given = ask()
+    notes.at_question():record({ is_open = false }, true)
+    return given
+  end)
   person.give_back()
   native.move_deadlines(native.now() - began)
   if not ok then raw_error(answer, 0) end

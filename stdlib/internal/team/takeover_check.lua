@@ -1,0 +1,87 @@
+-- Compares the journal of a run that another machine had last with the records on its hosts. That machine may have
+-- continued the run without its copy, and a takeover would then repeat its changes.
+local native = ...
+
+local command = native.internal("operator/command")
+local Run = native.internal("journal/run")
+local record_setup = native.internal("locks/other_runs/record_setup")
+local text = native.internal("front/text")
+
+--- The records that the journal knows, and those of the hosts that the run has yet to reach.
+---@param run history.Run
+---@return others.HostRecord[]
+---@return boolean is_complete  false: a host has no known login
+local function records_of(run)
+  native.globals.require("ssh")
+  local HostRecord = native.internal("locks/other_runs/host_record")
+  local records, is_complete = HostRecord.of_journal(run), true
+  local file_key = native.internal("locks/other_runs/record_file").key_of(run.start.procedure)
+  for _, host in ipairs(run.start.targets) do
+    if not text.find(records, host, "host") then
+      local handle, account = native.internal("locks/other_runs/connect")(host)
+      local record = handle and HostRecord.new({ key = host, host = host, account = account }, file_key)
+      if record then record:use(handle) end
+      records[#records + 1], is_complete = record, is_complete and record ~= nil
+    end
+  end
+  return records, is_complete
+end
+
+--- The first entry that shows work which the journal lacks. Entries of 0.8.0 name no session.
+---@param run history.Run
+---@param entries others.Entry[]  of this run in one record
+---@return others.Entry?
+local function unknown_entry(run, entries)
+  local is_known, processes = {}, {}
+  for _, session in ipairs(run.sessions) do is_known[record_setup.session_of(session)] = true end
+  return text.first(entries, function(entry)
+    processes[entry.process] = true
+    if entry.session and not is_known[entry.session] then return entry end
+    if entry.session and not run.start.copy_is_optional then return nil end
+    local has_ended = entry.state == "ended" and run.state ~= "done" or entry.state == "rolled back" and run.changes[1]
+    return (has_ended or #text.keys(processes) > #run.sessions) and entry
+  end)
+end
+
+--- True if the run has sent a change to that host, so that its record must have an entry.
+---@param run history.Run
+---@param record others.HostRecord
+---@return boolean
+local function has_changed(run, record)
+  return text.any(run.changes, function(change) return change.host == record.host and change.answered end)
+end
+
+--- Raises if a host knows more of the run. True: the run is done, or all its hosts confirm its journal.
+---@param folder history.Folder
+---@return boolean
+return function(folder)
+  local run = Run.read(folder)
+  local is_done = run.state == "done"
+  if not (run.start.uses or {}).ssh or run.start.uses.ssh == "observe" or not record_setup.is_on() then
+    return is_done
+  end
+  local records, is_confirmed = records_of(run)
+  -- A run whose copy is optional leaves it without a new session.
+  is_confirmed = is_confirmed and records[1] ~= nil and not run.start.copy_is_optional
+  native.internal("locks/other_runs/host_record").in_parallel(records, function(record)
+    record:read(native.internal("locks/other_runs/record_file").SHORT_WAIT)
+    record:release()
+  end)
+  for _, record in ipairs(records) do
+    local entries = text.map(record.runs and record.runs.reading.entries or {}, function(entry)
+      return entry.run == run.id and not entry.ended_by and entry
+    end)
+    local unknown = unknown_entry(run, entries)
+    if unknown then
+      error(native.new_error("procedure.refused", ("the copy of the journal of the run %s is out of date: the record on"
+        .. " %s shows that %s on %s has continued that run (%s, %s). A takeover would repeat changes, so nothing was"
+        .. " changed.\nContinue the run there. If it has ended, or that machine is lost, free its hosts: %s"):format(
+        run.id, record.host, unknown.user, unknown.machine, unknown.state, unknown.time,
+        command.line(command.abandon(run.id))), { detail = { is_outdated_copy = true } }), 0)
+    end
+    local has_old_entry = text.any(entries, function(entry) return not entry.session end)
+    is_confirmed = is_confirmed and record.runs ~= nil and not has_old_entry
+      and (entries[1] ~= nil or not has_changed(run, record))
+  end
+  return is_done or is_confirmed
+end
