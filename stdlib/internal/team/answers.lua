@@ -67,12 +67,15 @@ function answers.plan_runs(given)
   return native.internal("journal/plan_runs")(given.checksum, given.saved, given.except)
 end
 
---- The state of a run that needs no resume; nil: it is unfinished, or unknown.
+--- The state of a run that is over; nil: it is not, or it is unknown. One that has ended without a change counts as
+--- rolled back.
 ---@param given { id: string }
 ---@return string?
 function answers.final_state(given)
-  local summary = answers.find { name = given.id } == given.id and index.summary(native.find_run(given.id))
-  return summary and not summary.unfinished and summary.state or nil
+  if answers.find { name = given.id } ~= given.id then return nil end
+  local run = native.internal("journal/run").read(native.find_run(given.id), 0)
+  if run.unfinished or not (run.result or run.abandoned) then return nil end
+  return run.change_count == 0 and "rolled_back" or run.state
 end
 
 --- Lets the receiver of a run end its connection (host/runtime/journal/copy/receiver.cpp). False: the run is working.

@@ -1,8 +1,8 @@
-"""pipelines.py OPSHOST FIRST_SEED COUNT: generated pipelines on the hosts of the lab's group ssh.
+"""pipelines.py OPSHOST FIRST_SEED COUNT [--verbose]: generated pipelines on the hosts of the lab's group ssh.
 
 The job of a saved plan is cancelled, killed, frozen or cut off at a seeded record (faulty_link.py), or fails its health
 check. Then the same job runs on a new runner, sometimes on two at once, and the first runner comes back. The hosts'
-own log is the judge.
+own log is the judge. --verbose shows the pipelines that need a person.
 """
 import collections
 import concurrent.futures
@@ -52,6 +52,8 @@ class Pipeline:
         # Two jobs that begin in the same moment may refuse each other.
         if 3 not in codes and team.run("fourth", *self.job)[0] == 0:
             return ALONE
+        if "--verbose" in sys.argv:
+            print(*team.transcript, sep="\n")
         if team.run("person", *self.job, "--take-over", "--in-doubt", "retry")[0] != 0:
             raise Wrong("the run cannot be finished")
         return WITH_PERSON
