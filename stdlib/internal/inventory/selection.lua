@@ -110,12 +110,14 @@ function selection.hosts(text)
   return hosts
 end
 
---- True if the names need an inventory. "[1-3]" is a range, "[::1]" an address.
+--- True if the names need an inventory.
+--- "[1-3]", "[1:3]" and "[1:9:2]" are ranges. An address has "::" or seven colons.
 ---@param names string[]
 ---@return boolean
 function selection.is_selection(names)
   for _, name in ipairs(names) do
     if name:find("^[@!&]") or name:find("[*?]") or name:find("%[[^%]:]*%]") then return true end
+    if name:find("%[%w*:%w+:?%d*%]") then return true end
   end
   return false
 end

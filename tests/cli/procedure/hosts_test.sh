@@ -66,6 +66,12 @@ chosen "its hosts" "web1 web2 web3"
 run plan --inventory hosts.ini p.lua --hosts 'db*,web[1-2],!web1'
 exits 10 "patterns"
 chosen "what they fit, in the order of the inventory" "web2 db1"
+run plan --inventory hosts.ini p.lua --hosts 'web[1:2]'
+chosen "a range as Ansible writes it" "web1 web2"
+run plan --inventory hosts.ini p.lua --hosts 'web[1:3:2]'
+chosen "a range with a step" "web1 web3"
+run plan --inventory hosts.ini p.lua --hosts '[::1],[fe80::1]:22'
+chosen "addresses are no ranges" "[::1] [fe80::1]:22"
 run plan --inventory hosts.ini --limit '!web2' p.lua --hosts @web
 chosen "those that the limit leaves" "web1 web3"
 run plan --inventory hosts.ini --limit @db p.lua --hosts @web
