@@ -94,7 +94,10 @@ module.refusals = {}
 for _, entry in ipairs {
   { "unauthorized", "the server does not accept the credentials",
     "log in again, or update the credentials of the context's user" },
-  { "forbidden", "the user is not allowed to do this", "use another user, or give this one the role that it needs" },
+  -- RBAC and admission checks answer with the same status and reason.
+  { "forbidden", "the user's roles or a rule of the cluster, such as a quota, do not allow this",
+    "if the server's message says that the user lacks a permission, use another user or grant that role; otherwise "
+    .. "change the request, or the rule that the message names" },
   { "not_found", "the object does not exist", "check the spelling" },
   { "exists", "an object of that name exists already", "use `apply` to change it, or another name" },
   { "conflict", "the object was changed by another client, or a field belongs to another field manager",
