@@ -78,7 +78,9 @@ end
 ---@param depth integer
 ---@return runbook.Line[]
 local function details_of(step, depth)
-  local lines = { step.text and { depth = depth, label = (step.text:gsub("%s*\n%s*", " ")) } }
+  local lines = text.map(text.lines(step.text or ""), function(line)
+    return line:find("%S") and { depth = depth, label = line }
+  end)
   add_commands(lines, depth, "run", step.kind ~= "check" and step.run or nil)
   add_commands(lines, depth, "undo", step.undo)
   return lines
@@ -197,7 +199,9 @@ end
 ---@param line runbook.Line
 ---@return string
 local function as_markdown(line)
-  local indent, label = ("  "):rep(line.depth), formats.markdown_text(line.label):gsub("^(%d+)([.)])", "%1\\%2")
+  -- An indented label would be a code block, which shows its escapes.
+  local label = formats.markdown_text(line.label:match("^%s*(.*)")):gsub("^(%d+)([.)])", "%1\\%2")
+  local indent = ("  "):rep(line.depth)
   local code = line.code and table.concat(text.map(text.lines(line.code), function(one)
     return one:find("%S") and formats.markdown_code(one)
   end), "\\\n" .. indent .. "  ")

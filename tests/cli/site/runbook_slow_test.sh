@@ -42,7 +42,7 @@ procedure 'local function say(word) machine.run({ "echo", word }, { repeatable =
     is_first = false
   end
   if not os.getenv "MORE" then return end
-  ctx:manual("<b>sign</b>", { text = "Sign *it*." })
+  ctx:manual("<b>sign</b>", { text = "Sign *it*.\ncd /var/cache\n     rm -rf *" })
   require(os.getenv "MORE")(ctx)'
 site 'steps = { ["p.lua"] = { ["stop a"] = { before = function(ctx) mark(ctx, "ours") end },
   reload = { run = function() require("local").run { "echo", "our reload" } end } } }'
@@ -58,9 +58,11 @@ done
 lacks never
 lacks hunter2
 lacks "echo reload"
+same "the lines of a task" $'cd /var/cache\n     rm -rf *' "$(grep -A 1 'cd /var/cache' "$TMPDIR/stdout" | sed 's/^    //')"
 run scripts --markdown steps p.lua
 printed 'manual task: \<b\>sign\</b\>'
 printed 'Sign \*it\*.'
+printed '- rm -rf \*'
 
 echo "== a long helper that has the context under another name"
 procedure 'local c = ctx
