@@ -63,7 +63,7 @@ class CommandFinder {
   void run() {
     for (auto i = kCommandMarks.next(text_, 0); i < text_.size(); i = kCommandMarks.next(text_, i + 1)) {
       const char letter = text_[i];
-      const bool begins_word = i == 0 || text_[i - 1] == ' ' || is_quote(text_[i - 1]);
+      const bool begins_word = i == 0 || std::string_view(" \t\n\"'").contains(text_[i - 1]);
       if (letter == '-' && begins_word) option(i);
       if (letter == ':' && ends_with(i, "authorization")) header(i + 1);
       if (is_quote(letter) && (ends_with(i, "secret.hide(") || ends_with(i, "secret.hide "))) add(word_at(i));
@@ -90,10 +90,11 @@ class CommandFinder {
                                                       [](char c) { return lower_case(c); });
   }
 
-  /// The command up to `end`, in lower case.
+  /// The command up to `end`, in lower case. A backslash at the end of a line continues it.
   [[nodiscard]] std::string command_before(std::size_t end) const {
-    const auto near = text_.substr(end - std::min(end, kLongestCommand), std::min(end, kLongestCommand));
-    return lower_case(near.substr(near.find_last_of("\n|") + 1));
+    auto near = lower_case(text_.substr(end - std::min(end, kLongestCommand), std::min(end, kLongestCommand)));
+    for (auto at = near.find("\\\n"); at != kNowhere; at = near.find("\\\n", at)) near.replace(at, 2, "  ");
+    return near.substr(near.find_last_of("\n|") + 1);
   }
 
   /// A quick test that saves most calls of command_before, which is too slow for each word of a long text.
@@ -171,6 +172,7 @@ class CommandFinder {
   /// The word after the one that ends at `end`; empty: the command ends there.
   [[nodiscard]] TextRange word_after(std::size_t end) const {
     const auto rest = text_.substr(end);
+    if (rest.starts_with(" \\\n")) return word_at(std::min(text_.find_first_not_of(" \t", end + 3), text_.size()));
     for (const std::string_view separator : {" ", "\", ", "\",", "', ", "',"}) {
       if (rest.starts_with(separator)) return word_at(end + separator.size());
     }
