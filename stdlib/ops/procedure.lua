@@ -398,10 +398,10 @@ module.record("StepOptions", "A step", {
   { "handles_skip", "boolean", "with `may_continue`. true: the answer `skip` does not end an unfinished `run`, but"
     .. " calls it with `s.skipped` set, so that it can ask how much was done by hand" },
   { "assume", "any", "its value in a plan" },
-  { "title", "string", "its line on the plan page, in place of its name and its calls" },
+  { "title", "string", "its line on the plan page; of its calls, only commands, SQL and requests appear below it" },
   { "host", "string|boolean", "the name of the host that it changes, for step hooks; false: it has none" },
   { "subject", "string", "the container, service or file that it changes, for step hooks" },
-  { "undo_title", "string", "the line of its `undo` on the page of a rollback, in place of the calls" },
+  { "undo_title", "string", "the same as `title` for its `undo`, on the page of a rollback" },
   { "impact", "string", 'what clients notice, for the plan page; "none" for a stop that they do not notice' },
   { "irreversible", "string", "what no rollback can restore. If the step has no `undo`, a rollback asks before it"
     .. " undoes earlier steps. To refuse the rollback, use ctx:point_of_no_return" },
@@ -439,7 +439,7 @@ module.record("HandlerOptions", "The step of a handler", {
   { "running", "function", "called before the body: does the service run? If not, a rollback calls `stop` first and"
     .. " does not call `run`. Not needed if `run` uses ops.service" },
   { "stop", "function", "stops the service; required with `running`" },
-  { "title", "string", "its line on the plan page, in place of its name and its calls" },
+  { "title", "string", "its line on the plan page; of its calls, only commands, SQL and requests appear below it" },
   { "impact", "string", "what clients notice, for the plan page" },
   { "timeout", "duration", "how long to wait for `verify`; default 60s. It also raises the default timeout of the"
     .. " commands in `run` and `undo`" },
@@ -491,7 +491,7 @@ module.record("FactOptions", "A fact", {
 })
 module.record("CleanupOptions", "A clean-up", {
   { "timeout", "duration", "how long it may take", default = "60s" },
-  { "title", "string", "its line on the plan page, in place of its name and its calls" },
+  { "title", "string", "its line on the plan page; of its calls, only commands, SQL and requests appear below it" },
 })
 module.record("GroupOptions", "How a group runs", {
   { "on_error", '"stop"|"collect"', "reaction to the first error of a fiber", default = "stop" },

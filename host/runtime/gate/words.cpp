@@ -7,6 +7,7 @@
 
 #include "host/runtime/base/command.hpp"
 #include "host/runtime/base/error.hpp"
+#include "host/runtime/base/secrets/command_patterns.hpp"
 #include "host/runtime/base/secrets/secret.hpp"
 #include "host/runtime/base/secrets/secret_patterns.hpp"
 #include "host/runtime/base/size.hpp"
@@ -16,7 +17,6 @@
 #include "host/runtime/base/text/utf8.hpp"
 #include "host/runtime/base/time.hpp"
 #include "host/runtime/journal/subject_host.hpp"
-#include "host/runtime/terminal/display_width.hpp"
 
 namespace opshost::gate {
 
@@ -24,8 +24,6 @@ namespace {
 
 constexpr std::string_view kSelf = "self";
 constexpr std::string_view kKind = "kind";
-/// Columns of one argument; a longer one is shortened.
-constexpr std::size_t kLongestWord = 240;
 
 [[noreturn]] void refuse(const FunctionInfo& function, const std::string& problem) {
   throw Error("internal.declaration",
@@ -207,35 +205,55 @@ std::string duration_words(Duration duration) {
   return words;
 }
 
-/// One line of limited length. Redacted first, because a cut secret would not be found any more.
-std::string one_line(const std::string& text) {
+std::string safe_line(const std::string& text) { return printable(redact(text)); }
+
+std::string_view without_last_breaks(std::string_view text) { return text.substr(0, text.find_last_not_of('\n') + 1); }
+
+/// A text of several lines becomes "<3 lines>", and its lines are added to `below`. It is redacted before it is split,
+/// because a secret may have several lines.
+std::string text_words(const std::string& text, std::string& below) {
   const std::string safe = redact(text);
-  const auto end = std::min(safe.find_last_not_of('\n') + 1, safe.size());
-  const auto first = safe.substr(0, std::min(safe.find('\n'), end));
-  const auto lines = std::count(safe.begin(), safe.begin() + static_cast<std::ptrdiff_t>(end), '\n');
-  const auto line = shorten(printable(first), kLongestWord);
-  return lines == 0 ? line : line + " … (" + std::to_string(lines + 1) + " lines)";
+  const auto whole = without_last_breaks(safe);
+  if (!whole.contains('\n')) return printable(whole);
+  if (!below.empty()) below += "\nand";
+  below += "\n| ";
+  for (auto rest = whole; !rest.empty();) {
+    const bool stays = rest.front() == '\n' || rest.front() == '\t';
+    if (stays) below += rest.front() == '\n' ? "\n| " : "\t";
+    rest.remove_prefix(stays ? 1 : append_printable(below, rest));
+  }
+  return "<" + std::to_string(std::ranges::count(whole, '\n') + 1) + " lines>";
 }
 
-std::string opaque_words(const std::string& shown) {
+std::string opaque_words(const std::string& shown, std::string& below) {
   constexpr std::string_view kShellLine = "<ops.shell ";
   const bool is_line = shown.starts_with(kShellLine) && shown.ends_with('>');
-  return one_line(is_line ? shown.substr(kShellLine.size(), shown.size() - kShellLine.size() - 1) : shown);
+  return text_words(is_line ? shown.substr(kShellLine.size(), shown.size() - kShellLine.size() - 1) : shown, below);
 }
 
 bool is_command(const Type& type) { return type.name == "string[]|ShellLine"; }
 
-std::string command_words(const ValueList& words) {
-  Command command;
-  for (const auto& word : words) {
+std::string command_words(const ValueList& words, std::string& below) {
+  const auto text_of = [](const Value& word) {
     const auto* text = word.get_if<std::string>();
-    command.argv.push_back(text == nullptr ? describe(word) : *text);
+    return text == nullptr ? describe(word) : *text;
+  };
+  std::string line;
+  for (std::size_t i = 0; i < words.size(); ++i) {
+    const auto word = text_of(words[i]);
+    if (i > 0) line += ' ';
+    if (without_last_breaks(word).contains('\n')) {
+      // The option before it may say that it is a password.
+      line += text_words(text_of(without_passwords_in_commands(words).get_if<ValueList>()->at(i)), below);
+    } else {
+      line += i == 0 ? Command{.argv = {word}, .shell_line = {}}.text() : shell_word(word);
+    }
   }
-  return one_line(command.text());
+  return safe_line(line);
 }
 
-std::string value_words(const Value& value, const Type& type) {
-  if (const auto* opaque = value.get_if<Opaque>()) return opaque_words(opaque->shown);
+std::string value_words(const Value& value, const Type& type, std::string& below) {
+  if (const auto* opaque = value.get_if<Opaque>()) return opaque_words(opaque->shown, below);
   if (type.kind == Kind::duration) {
     const auto* text = value.get_if<std::string>();
     const auto* whole = value.get_if<std::int64_t>();
@@ -248,24 +266,24 @@ std::string value_words(const Value& value, const Type& type) {
   }
   if (const auto* bytes = value.get_if<std::int64_t>(); type.kind == Kind::size && bytes != nullptr && *bytes >= 0)
     return format_size(Size{static_cast<std::uint64_t>(*bytes)});
-  if (const auto* text = value.get_if<std::string>()) return text->empty() ? "\"\"" : one_line(*text);
+  if (const auto* text = value.get_if<std::string>()) return text->empty() ? "\"\"" : text_words(*text, below);
   if (const auto* list = value.get_if<ValueList>()) {
-    if (is_command(type)) return command_words(*list);
+    if (is_command(type)) return command_words(*list, below);
     std::string text;
     for (const auto& element : *list)
-      text += (text.empty() ? "" : ", ") + value_words(element, type.element == nullptr ? type : *type.element);
-    return one_line(text);
+      text += (text.empty() ? "" : ", ") + value_words(element, type.element == nullptr ? type : *type.element, below);
+    return safe_line(text);
   }
   if (const auto* map = value.get_if<ValueMap>(); map != nullptr && type.kind == Kind::map) {
     std::string text;
     for (const auto& [name, element] : *map) {
       // The masks of the output know NAME=value, but not "NAME value".
-      const auto words = is_secret_name(name) ? "***" : value_words(element, *type.element);
+      const auto words = is_secret_name(name) ? "***" : value_words(element, *type.element, below);
       text += (text.empty() ? "" : ", ") + printable(name) + " " + words;
     }
-    return one_line(text);
+    return safe_line(text);
   }
-  return one_line(describe(value, kLongestWord));
+  return safe_line(describe(without_passwords_in_commands(value), std::string::npos));
 }
 
 // One call
@@ -274,6 +292,7 @@ struct Saying {
   const FunctionInfo& function;
   const ValueList& arguments;
   const std::string& subject;
+  std::string& below;  ///< see text_words
 };
 
 std::string_view last_part(std::string_view subject) {
@@ -284,8 +303,8 @@ std::string_view last_part(std::string_view subject) {
 std::string handle_words(std::string_view subject, bool is_kind) {
   const auto name = last_part(subject);
   const auto blank = name.starts_with('<') ? std::string_view::npos : name.find(' ');
-  if (blank == std::string_view::npos) return is_kind ? "" : one_line(std::string(name));
-  return one_line(std::string(is_kind ? name.substr(0, blank) : name.substr(blank + 1)));
+  if (blank == std::string_view::npos) return is_kind ? "" : safe_line(std::string(name));
+  return safe_line(std::string(is_kind ? name.substr(0, blank) : name.substr(blank + 1)));
 }
 
 const Value* find_value(const Saying& saying, const Argument& argument) {
@@ -301,7 +320,7 @@ std::optional<std::string> say_value(const Saying& saying, const std::string& na
   if (is_method && (name == kSelf || name == kKind)) return handle_words(saying.subject, name == kKind);
   const auto argument = find_argument(saying.function, name);
   const auto* value = argument ? find_value(saying, *argument) : nullptr;
-  return value == nullptr ? std::nullopt : std::optional(value_words(*value, *argument->type));
+  return value == nullptr ? std::nullopt : std::optional(value_words(*value, *argument->type, saying.below));
 }
 
 bool is_set(const Saying& saying, const std::string& name) {
@@ -328,9 +347,13 @@ std::optional<std::string> say(const Saying& saying, const std::vector<Part>& pa
       case Part::Kind::flag:
         if (!is_set(saying, part.text)) return std::nullopt;
         break;
-      case Part::Kind::optional:
-        text += say(saying, part.parts).value_or("");
+      case Part::Kind::optional: {
+        const auto before = saying.below.size();
+        const auto words = say(saying, part.parts);
+        if (!words) saying.below.resize(before);
+        text += words.value_or("");
         break;
+      }
     }
   }
   return text;
@@ -385,14 +408,15 @@ std::string clause_of(const FunctionInfo& function) {
 
 std::string derived_words(const Saying& saying) {
   const auto& function = saying.function;
-  std::string details = function.owner.empty() ? "" : one_line(std::string(last_part(saying.subject)));
+  saying.below.clear();
+  std::string details = function.owner.empty() ? "" : safe_line(std::string(last_part(saying.subject)));
   for (std::size_t i = 0; i < saying.arguments.size(); ++i) {
     if (saying.arguments[i].is_null()) continue;
     const bool is_known = i < function.params.size() && function.params[i].type != nullptr;
     const auto& type = is_known ? without_optional(*function.params[i].type) : type_of<Any>();
-    details += (details.empty() ? "" : ", ") + value_words(saying.arguments[i], type);
+    details += (details.empty() ? "" : ", ") + value_words(saying.arguments[i], type, saying.below);
   }
-  return clause_of(function) + (details.empty() ? "" : ": " + details);
+  return clause_of(function) + (details.empty() ? "" : ": " + details) + saying.below;
 }
 
 }  // namespace
@@ -403,11 +427,12 @@ void check_words(const FunctionInfo& function) {
 }
 
 Words words_of(const FunctionInfo& function, const ValueList& arguments, const std::string& subject) {
-  const Saying saying{.function = function, .arguments = arguments, .subject = subject};
+  std::string below;
+  const Saying saying{.function = function, .arguments = arguments, .subject = subject, .below = below};
   const auto parts = parts_of(function);
   const auto words = parts.empty() ? std::nullopt : say(saying, parts);
   if (!words) return {.text = derived_words(saying)};
-  return {.text = *words, .has_all = have_all(saying, parts)};
+  return {.text = *words + below, .has_all = have_all(saying, parts)};
 }
 
 std::string place_name(const std::string& subject) {

@@ -21,7 +21,7 @@ struct Words {
 };
 
 /// The words of one call, without secrets. If the declaration has none, they are made from the description of the
-/// function and its arguments. Long arguments are shortened, with "…" at the end.
+/// function and its arguments. Nothing is shortened: "<3 lines>" stands for lines that follow, each after "| ".
 Words words_of(const FunctionInfo& function, const ValueList& arguments, const std::string& subject);
 
 /// The machine, cluster or server that a subject belongs to: "web1 (10.0.0.7)", "this machine". Empty: the words of the

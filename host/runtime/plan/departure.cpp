@@ -11,6 +11,7 @@
 #include "host/runtime/gate/shown_call.hpp"
 #include "host/runtime/journal/subject_host.hpp"
 #include "host/runtime/plan/signed_form.hpp"
+#include "host/runtime/terminal/display_width.hpp"
 
 namespace opshost::gate::departure {
 
@@ -49,10 +50,7 @@ std::string command_line_of(const ValueList& argv) {
     const auto* text = word.get_if<std::string>();
     line += (line.empty() ? "" : " ") + (text == nullptr ? describe(word) : shell_word(*text));
   }
-  std::string shown;
-  std::string_view rest = line;
-  while (!rest.empty() && shown.size() < kLongest) rest.remove_prefix(append_printable(shown, rest));
-  return "`" + shown + (rest.empty() ? "`" : "…`");
+  return "`" + shorten(printable(line), kLongest) + "`";
 }
 
 /// The position of the first element that differs, or that only one list has.

@@ -10,7 +10,7 @@ local source_text = {}
 
 --- by the name of the chunk
 ---@type table<string, string[]|false|nil>, table<string, string|false|nil>
-local lines_of, originals = {}, {}
+local lines_of = {}
 ---@type table<string, boolean?>  by the text of a function
 local is_original = {}
 ---@type table<string, string?>  by the chunk and the lines of a function
@@ -42,19 +42,6 @@ function source_text.of(functions)
   return table.concat(parts, "\n")
 end
 
---- The built-in file of which this chunk is a copy; false: there is none.
----@param chunk string
----@return string|false
-local function original_of(chunk)
-  local path = chunk:gsub("/copy_%x+/", "/")
-  for slash in path:gmatch("()/") do
-    local relative = path:sub(slash + 1)
-    local original = relative:find("/") and native.built_in_text(relative)
-    if original then return original end
-  end
-  return false
-end
-
 --- False for the code of opshost and its built-in libraries, which keeps what it needs in facts. That includes the
 --- unedited functions of a site's copy, so that an export alone changes no rule.
 ---@param fn function
@@ -62,8 +49,7 @@ end
 function source_text.is_of_site(fn)
   local chunk = native.get_info(fn, "S").source
   if chunk:find("^=%[") then return false end
-  if originals[chunk] == nil then originals[chunk] = original_of(chunk) end
-  local original = originals[chunk]
+  local original = native.internal("built_in_original")(chunk)
   if not original then return true end
   if chunk:find("^@scripts/") then return false end
   local own = source_text.of { fn }

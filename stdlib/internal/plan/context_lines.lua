@@ -54,12 +54,13 @@ function context_lines.hides_change(diff)
   return ("\n" .. diff):gsub("\n=[^\n]*", ""):gsub("\n@@:[^\n]*", ""):find("***", 1, true) ~= nil
 end
 
---- The row of a page for a line of diff_lines.lua.
+--- The row of a page for an element of `below` in plan.Line.
 ---@param line string
 ---@param indent string
 ---@return plan.Row
 function context_lines.row(line, indent)
-  local sign = line:match("^[+-]")
+  local sign, margin = line:match("^[+-]"), line:match("^[|<]")
+  if margin then return { prefix = indent .. "        " .. margin .. " ", text = line:sub(2), is_code = true } end
   return { prefix = indent .. "      " .. (sign or " ") .. " ", text = line:sub(2),
     sign = sign or line:sub(1, 1) == context_lines.SIGN and " " or nil,
     style = sign == "+" and "good" or sign == "-" and "bad" or nil }

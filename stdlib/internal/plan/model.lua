@@ -1,9 +1,8 @@
 -- Turns the entries of a plan (host/cli/natives/plan_table.cpp) into the lines of its page.
 local native = ...
 
-local command_input = native.internal("plan/command_input")
+local call_lines = native.internal("plan/call_lines")
 local diff_lines = native.internal("plan/diff_lines")
-local file_effects = native.internal("file_effects")
 local remarks = native.internal("plan/remarks")
 local step_kind = native.internal("step_kind")
 local text = native.internal("front/text")
@@ -14,7 +13,8 @@ local unknown_labels = native.internal("plan/unknown_labels")
 ---  = is a point of no return, # a precondition or a wait, [ and ] enclose the changes of a guard
 ---@field label string
 ---@field detail string?
----@field below string[]  a diff or a task; each begins with "+", "-", "=" or " "
+---@field below string[]  each begins with "+", "-" or "=" (a diff), "|" (a script), "<" (an input) or " "
+---@field has_lines boolean?  its description refers to a script in `below`
 ---@field diff string[]?  of a saved plan: the diff, which is not in `below` then
 ---@field file string?  of the diff, until `below` names it
 ---@field target string?  nil: the line is not a change
@@ -42,12 +42,8 @@ local unknown_labels = native.internal("plan/unknown_labels")
 
 local DISRUPTIVE = { "stop", "restart", "kill", "reboot", "pause", "evict", "drain" }
 local MODIFYING = { "write", "change", "set", "restore" }
-local CREATES_PATH = { "write", "append", "upload", "mkdir" }
 local STEPS_ON_FILES = { "file", "copy", "template", "line", "block", "setting", "link", "directory", "absent",
   "archive", "tree", "download" }
-
--- A longer script is only in --details.
-local LONGEST_SCRIPT = 12
 
 --- True if the description has every word of the name: "stop web" in "stop the container web".
 ---@param name string
@@ -69,32 +65,6 @@ local function mark_of(change, diff)
   if verb == "delete" or verb == "remove" then return "-" end
   if verb == "create" or verb == "install" or text.starts(diff, "content: a new file") then return "+" end
   return (text.find(MODIFYING, verb) or diff:find("\n@@")) and "~" or ">"
-end
-
---- "(mode 0600, owner shop)" for a call that writes a file or creates a directory.
----@param change table
----@return string?
-local function permissions_of(change)
-  if not text.find(CREATES_PATH, file_effects.of(change.operation).action) then return nil end
-  local parts = text.map({ "mode", "owner", "group" }, function(name)
-    return change[name] and name .. " " .. change[name]
-  end)
-  return parts[1] and "(" .. table.concat(parts, ", ") .. ")"
-end
-
---- What the one line of a command leaves out: the lines of a short script, and whether the command gets input.
----@param change table
----@return string[]? script
----@return boolean? has_input
-local function script_of(change)
-  -- A long call is only a checksum.
-  local json = change.operation:find("[.:]run$") and change.call:match("^[^[]*(%[.*%])$")
-  if not json then return nil end
-  local argv, options = unpack(native.parse_json(json))
-  local script = change.text:find("^run [%w/.]+ %-%l+ '.* … %(%d+ lines%)") and type(argv) == "table" and #argv == 3
-    and argv[3]
-  local lines = type(script) == "string" and text.lines(native.redact(script))
-  return lines and #lines <= LONGEST_SCRIPT and lines or nil, type(options) == "table" and options.stdin ~= nil
 end
 
 ---@class plan.SavedDiff
@@ -130,6 +100,7 @@ end
 ---@field has_failing_part boolean?  a part fails in the current state, which an earlier change may alter
 ---@field failures { text: string, may_be_cured: boolean }[]  see failures.lua
 ---@field diffs table<string, plan.SavedDiff>?  of a saved plan, by the number of the change
+---@field uses_setting table<string, true?>  the steps whose next change is a command from the site's settings
 ---@field failing table<string, true>  the steps and checks with such a failure
 local Builder = {}
 Builder.__index = Builder
@@ -150,17 +121,32 @@ function Builder:locate(path)
   return self.groups[group] or {}, group and group ~= path and path:sub(#group + 2) or path
 end
 
+--- True if the call appears below the title of its step. Only its text says what a command, a statement or a request
+--- does, so a title replaces only those of the built-in libraries.
+---@param change table
+---@param step table
+---@param call plan.CallLines
+---@return boolean
+function Builder:is_below_title(change, step, call)
+  if step.is_ready or not change.is_opaque then return false end
+  -- The list of calls in a saved plan has a vendor's command only if that is one line.
+  if call.has_lines and self.uses_setting[change.path] then return true end
+  return step.is_of_site
+    or change.at ~= nil and not native.internal("built_in_original")(change.at:match("^(.-):?%d*$"))
+end
+
 ---@param change table
 ---@param note plan.ChangeNote
 ---@return plan.Line
 function Builder:line_of(change, note)
   local path, diff = change.path or "", note.diff or change.diff or ""
   local step = self.plan.steps[path] or { name = "", groups = {} }
+  local call = call_lines(change, not step.is_ready and diff == "", self.diffs ~= nil)
   local line = { mark = note.mark or mark_of(change, diff), path = path, groups = step.groups, step = step, count = 1,
     below = diff_lines(diff, step.keeps_context or text.starts(change.subject or "", "cluster ")),
     call = change.call,
     kind = change.operation .. " " .. change.text:match("^%l*"),
-    destroys = change.destroys and not step.restores_all and change.text or nil,
+    destroys = change.destroys and not step.restores_all and call.words or nil,
     disrupts = change.operation == "Container:recreate" or text.find(DISRUPTIVE, change.text:match("^%l*")),
     file = ("\n" .. diff):match("\n%-%-%- ([^\n]*)\n%+%+%+ ") }
   if self.diffs and ("\n" .. table.concat(line.below, "\n")):find("\n[+-]") then
@@ -170,25 +156,23 @@ function Builder:line_of(change, note)
   if step.title then
     line.label, line.is_partial = step.title, true
     -- The title does not say which file has no diff.
-    if text.starts(diff, "content: no diff") then line.below[1] = " " .. change.text .. line.below[1]:match(":.*") end
+    if text.starts(diff, "content: no diff") then line.below[1] = " " .. call.words .. line.below[1]:match(":.*") end
+    if not (note.label or note.is_hidden) and self:is_below_title(change, step, call) then
+      text.append(text.append(line.below, { " " .. call.description }), call.below)
+      line.is_partial, line.has_lines = not change.is_complete, call.has_lines
+    end
   elseif note.label or note.is_hidden then
     line.label = note.label or select(2, self:locate(path))
     line.detail = text.join(" ", note.detail, note.is_hidden and "(details hidden)")
     -- The diff says more than the checksums in the call, which differ if a file has the name of its host.
     line.call = diff:find("\n@@") and "" or line.call:gsub('"from=[^"]*"', "")
   else
-    local is_named = step.is_ready or mentions(change.text, step.name)
-    local script, has_input = script_of(change)
-    has_input = (has_input or change.input) and not step.is_ready and diff == ""
-    local input = has_input and command_input(change.input, change.text .. " " .. table.concat(script or {}, " "))
-    local description = text.join(" ", script and change.text:gsub("'.- … %(%d+ lines%)", "SCRIPT", 1) or change.text,
-      permissions_of(change), has_input and not input and not change.operation:find("^Client:")
-        and "(with input)")
-    text.append(line.below, text.map(script or {}, function(one) return " " .. one end))
-    text.append(line.below, text.map(input or {}, function(one) return " < " .. one end))
+    local is_named, description = step.is_ready or mentions(call.words, step.name), call.description
+    text.append(line.below, call.below)
     line.label, line.detail = is_named and description or step.name, not is_named and description or nil
-    line.is_partial = description:find("…", 1, true) ~= nil
-      or not change.is_complete and (diff == "" or text.starts(diff, "content: ") and change.call:find('}%]$') ~= nil)
+    line.has_lines = call.has_lines
+    line.is_partial = not change.is_complete
+      and (diff == "" or text.starts(diff, "content: ") and change.call:find('}%]$') ~= nil)
   end
   local group = step.is_undo and not step.is_ready and step.groups[#step.groups]
   if group and not mentions(text.join(" ", line.target, line.label, line.detail), group) then
@@ -256,6 +240,7 @@ function Builder:add_change(change)
   if note.is_transfer then return end
   local line, last = self:line_of(change, note), self.lines[#self.lines]
   local step = line.step or {}
+  self.uses_setting[line.path] = nil
   if change.unless_so and not self:may_become_necessary(line, note) then
     if not is_on_files(step) then return table.insert(self.unchanged, line) end
     self.has_unchanged_files = true
@@ -276,7 +261,7 @@ function Builder:add_change(change)
   -- A title stands for all changes of its step on one target.
   last.count, last.call, last.detail = last.count + 1, last.call .. line.call, text.join(" ", last.detail, line.detail)
   last.destroys = line.destroys and text.join("; ", last.destroys, line.destroys) or last.destroys
-  last.disrupts = last.disrupts or line.disrupts
+  last.disrupts, last.is_partial = last.disrupts or line.disrupts, last.is_partial or line.is_partial
   last.is_uncertain, last.mark = last.is_uncertain or line.is_uncertain, last.mark == line.mark and line.mark or ">"
   if line.file and last.below[1] then
     if last.file then table.insert(last.below, 1, " " .. last.file .. ":") end
@@ -308,7 +293,8 @@ return function(plan, notes, hosts, is_kept)
   local self = setmetatable({ plan = plan, notes = notes, target_of = native.internal("plan/targets")(hosts),
     lines = {}, listed = {}, remaining = {}, in_doubt = {}, unchanged = {}, assumed = {}, causes = {}, cited = {},
     common_causes = {}, groups = {}, influence = native.internal("plan/influence")(), triggered = {}, guards = {},
-    checks = {}, shown_errors = {}, failures = {}, failing = {}, diffs = is_kept and {} or nil }, Builder)
+    checks = {}, shown_errors = {}, failures = {}, failing = {}, uses_setting = {},
+    diffs = is_kept and {} or nil }, Builder)
   for path, step in pairs(plan.steps) do
     for name, value in pairs(notes.steps[path] or {}) do step[name] = value end
     for depth, group in ipairs(step.groups) do self.groups[group] = text.append({}, step.groups, depth) end

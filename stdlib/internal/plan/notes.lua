@@ -30,7 +30,8 @@ local notes = {
   --- By path: title, impact, irreversible, verifies, is_handler, handlers, is_ready, ready_kind, no_return,
   --- restores_all (its undo also restores what its calls destroy), restores_part (its undo restores all but what
   --- `irreversible` names); in a rollback: is_undo, host, remains, doubt, is_refused, can_revert; of a manual task:
-  --- has_manual_undo. For ctx:describe: has_own_undo, keeps_context (the page shows the unchanged lines of its diff).
+  --- has_manual_undo. Also needs_no_undo, and with a title is_of_site (its function is not built in).
+  --- For ctx:describe: has_own_undo, keeps_context (the page shows the unchanged lines of its diff).
   ---@type table<string, table>
   steps = {},
   ---@type table<integer, plan.ChangeNote>

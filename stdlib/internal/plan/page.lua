@@ -13,6 +13,7 @@ local text = native.internal("front/text")
 ---@field detail string?  a second column
 ---@field style string?
 ---@field sign string?  of a line of a diff, which is never reflowed
+---@field is_code boolean?  a line of a script or an input, which is not reflowed either
 
 ---@class plan.Section
 ---@field title string?
@@ -160,6 +161,23 @@ local function listing(title, lines, describe)
   return section
 end
 
+--- The steps that act only if an earlier change makes that necessary. A saved plan allows their scripts too.
+---@param lines plan.Line[]
+---@return plan.Section
+local function unchanged(lines)
+  local all = listing("Unchanged, unless an earlier change alters it", lines, function(line)
+    return line.has_lines and text.join(": ", line.label, line.detail) .. "\0" .. table.concat(line.below, "\n")
+      or line.label
+  end)
+  local section = { title = all.title }
+  for _, row in ipairs(all) do
+    local said, below = row.text:match("^(%Z*)%z(.*)$")
+    section[#section + 1], row.text = row, said or row.text
+    for _, line in ipairs(text.lines(below or "")) do section[#section + 1] = context_lines.row(line, "") end
+  end
+  return section
+end
+
 ---@param plan table
 ---@return plan.Section
 local function questions(plan)
@@ -234,7 +252,7 @@ local function rollback_of(lines, is_partial)
         sentence), remaining
     end
   end
-  local undone, remaining, is_complete, may_restore, obstacle = 0, {}, true, false, nil
+  local undone, remaining, is_complete, may_restore, obstacle, stays = 0, {}, true, false, nil, false
   for _, line in ipairs(lines) do
     if line.mark == "!" or line.step and not line.step.is_cleanup then
       local has_manual_undo = (native.internal("plan/notes").steps[line.path] or {}).has_manual_undo
@@ -245,7 +263,10 @@ local function rollback_of(lines, is_partial)
       may_restore = may_restore or line.destroys and line.step.has_undo and not line.step.irreversible or false
       may_restore = may_restore or line.step and line.step.restores_part or false
       if has_undo then undone = undone + (has_manual_undo and 1 or line.count) else is_complete = false end
-      if not has_undo and not irreversible(line) then remaining[#remaining + 1] = line end
+      if not has_undo and not irreversible(line) and not (line.step or {}).needs_no_undo then
+        remaining[#remaining + 1] = line
+      end
+      stays = stays or not has_undo and (remaining[#remaining] == line or irreversible(line))
     end
   end
   if obstacle then return obstacle, remaining end
@@ -256,7 +277,8 @@ local function rollback_of(lines, is_partial)
   end
   if may_restore then return "A rollback may not undo all of them.", remaining end
   if is_complete and is_partial then return "A rollback undoes the listed ones; it may not undo others.", remaining end
-  return ("A rollback undoes %s of them."):format(is_complete and "all" or undone), remaining
+  return ("A rollback undoes %s of them%s."):format(is_complete and "all" or undone,
+    (is_complete or stays or is_partial) and "" or "; the others need no undo"), remaining
 end
 
 ---@param model plan.Builder
@@ -342,7 +364,7 @@ return function(model, options)
     failures.section(model, false, options.is_kept),
     failures.section(model, true, options.is_kept),
     lua_errors(model),
-    listing("Unchanged, unless an earlier change alters it", model.unchanged, label),
+    unchanged(model.unchanged),
     questions(model.plan),
     listing("May have been applied already; the rollback asks before it sends them again", model.in_doubt, label),
     listing("Clients may notice", lines, function(line)

@@ -82,7 +82,10 @@ end
 ---@param entry table
 function remarks.add(model, entry)
   local path, said = entry.path or "", entry.text or ""
-  if entry.kind == "setting" then return end
+  if entry.kind == "setting" then
+    model.uses_setting[path] = true
+    return
+  end
   local groups, name = model:locate(path)
   local function add(mark, label, more)
     -- These lines are not below the name of a host.

@@ -34,7 +34,7 @@ local function pieces(line, width)
   return parts
 end
 
---- Splits a line of a diff without losing a blank. A backslash in the last column marks that it continues.
+--- Splits a line of a diff or a script without losing a blank. A backslash in the last column marks that it continues.
 ---@param line string
 ---@param width integer
 ---@return string[]
@@ -91,7 +91,7 @@ local function lay_out(section, width, emit)
         line = row.text .. (text.starts(row.detail, "(") and " " or ": ") .. row.detail
       end
     end
-    for i, piece in ipairs((row.sign and continued or pieces)(line, width - #prefix)) do
+    for i, piece in ipairs(((row.sign or row.is_code) and continued or pieces)(line, width - #prefix)) do
       emit(piece == "" and prefix:gsub(" +$", "") or (i == 1 and prefix or (" "):rep(#prefix)) .. piece, row, i)
     end
   end
@@ -142,10 +142,10 @@ function render.markdown(sections, width)
     blocks[#blocks + 1] = (i == 1 and "# " or "## ") .. inline(title)
     local lines = {}
     lay_out(section, section.is_prose and math.huge or width, function(line, row, piece)
-      -- A viewer scrolls a diff, and colours it by its first column.
-      if row.sign and piece > 1 then return end
+      -- A viewer scrolls a diff or a script, and colours a diff by its first column.
+      if (row.sign or row.is_code) and piece > 1 then return end
       lines[#lines + 1] = section.is_prose and "- " .. inline(line) or row.sign and row.sign .. "       " .. row.text
-        or line
+        or row.is_code and row.text ~= "" and row.prefix .. row.text or line
     end)
     local body = table.concat(lines, "\n")
     local fence = fence_for(body, 3)

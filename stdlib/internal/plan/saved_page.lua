@@ -74,7 +74,10 @@ end
 function saved_page.of(sections, model)
   local is_withheld, withheld = saved_page.withheld(model.plan), {}
   for i, pair in ipairs(model.plan.parameters) do
-    withheld[#withheld + 1] = is_withheld[i] and #pair[2] >= SHORTEST_WITHHELD and pair[2] or nil
+    -- Each line of a value may become a row of its own.
+    for _, value in ipairs(is_withheld[i] and text.unique(text.append({ pair[2] }, text.lines(pair[2]))) or {}) do
+      withheld[#withheld + 1] = #value >= SHORTEST_WITHHELD and value or nil
+    end
   end
   local function hidden(value)
     for _, word in ipairs(value and withheld or {}) do value = value:gsub(word:gsub("%p", "%%%0"), "***") end
@@ -113,7 +116,8 @@ function saved_page.sections_of(rows)
     end
     if not row.section then
       table.insert(sections[#sections], { text = as_text(row.text) or "", detail = as_text(row.detail),
-        prefix = (as_text(row.prefix) or ""):match("^[ -~]*"):sub(1, 36), style = STYLES[row.style] })
+        prefix = (as_text(row.prefix) or ""):match("^[ -~]*"):sub(1, 36), style = STYLES[row.style],
+        is_code = row.is_code == true })
     end
   end
   return sections

@@ -17,7 +17,7 @@ return function(options)
   local model = native.internal("plan/model")(plan, native.internal("plan/notes"), hosts, options.is_kept)
   if options.is_rollback and native.fleet_of_run() then native.internal("plan/fleet_undos")(model) end
   local sections = native.internal("plan/page")(model, options)
-  render.make_safe(sections, options.is_kept and native.internal("plan/saved_mask")(plan) or nil)
+  render.make_safe(sections, options.is_kept and native.internal("plan/saved_mask").of_rows(plan) or nil)
   if options.is_kept then return native.internal("plan/saved_page").of(sections, model) end
   return render.page(sections, options.markdown)
 end

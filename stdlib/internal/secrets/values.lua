@@ -95,4 +95,14 @@ function values.is_random(word)
   return false
 end
 
+--- A word alone in its line may be the answer to a prompt for a password. "yes", "ruok" and "a=1" are not.
+---@param line string
+---@return boolean
+function values.may_be_password(line)
+  local word = line:match("^%s*(%S+)%s*$")
+  return word ~= nil and not (values.is_plain(word) and not word:find("%d%d%d") or word:find("^%a%a?%a?%a?$")
+    or word:find("^[%a_][%w_.-]*=[^=]") or word:find("^%a+;$") or word:find("^%p+$") and #word <= 3
+    or word:find("^[%w_.-]+:%*%*%*$") or word == "***")
+end
+
 return values

@@ -120,7 +120,7 @@ diff_is f: '- a' '+ b' g: '- a' '+ c'
 page "a short script, and input" 'step("upgrade", function() machine.run { "sh", "-c", "set -e\nrm -r data\n" } end)
   step("load", function() machine.run({ "cat" }, { stdin = "x" }) end)
   ctx:step("hide", { sensitive = true, run = function() machine.run { "sh", "-c", "a\nb" } end })'
-diff_is 'set -e' 'rm -r data' '< x'
+diff_is '| set -e' '| rm -r data' '< x'
 
 # Passwords that the script has never seen ---------------------------------------------------------------------------
 

@@ -22,7 +22,7 @@ input "a short input" socat '"set server web/a state drain\nshow stat\n"' '  > s
 input "a named password" cat '"user bob\npassword = Vq0\n"' '  > s   run cat
         < user bob
         < password ***'
-for hidden in '"batterystaple\n"' '"a b\27[2J"' '("a b\n"):rep(9)' 'ops.secret.hide "a b c d e"'; do
+for hidden in '"batterystaple\n"' '"a b\27[2J"' '("a b\n"):rep(40000)' 'ops.secret.hide "a b c d e"'; do
   input "the input $hidden" cat "$hidden" '  > s   run cat (with input)'
 done
 input "a program that may read a secret" unlock-vault '"a b c"' '  > s   run unlock-vault (with input)'

@@ -144,10 +144,10 @@ run plan --page script.lua word
 prints 'script.lua word
 
 this machine
-  > run sh -c SCRIPT
-        for i in 1 2; do
-          echo $i
-        done
+  > run sh -c <3 lines>
+        | for i in 1 2; do
+        |   echo $i
+        | done
 
 1 change.'
 cat >long.lua <<'END'
@@ -221,6 +221,7 @@ words.lua
 -       <script>\x1b[2J
 -       -- comment
 +       new
+        run switch
 ````
 
 ## Clients may notice

@@ -59,8 +59,9 @@ std::string call_text(const std::string& function, const ValueList& arguments, c
 }
 
 std::string whole_call_text(const std::string& function, const ValueList& arguments, const std::string& subject) {
+  // Linux allows no longer word in a command.
+  constexpr std::size_t kWhole = 128UL * 1024;
   // For files a plan also shows the diff, which tells more than the new text.
-  constexpr std::size_t kWhole = 2000;
   return call_text_of(function, arguments, subject, new_content_position(function) != 0 ? kShort : kWhole);
 }
 

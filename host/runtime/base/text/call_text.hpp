@@ -13,7 +13,7 @@ inline constexpr std::string_view kWithin = " > ";
 /// "local.run({"systemctl", "stop", "docker"}, {cwd = "/"})", "Container:stop() on container web-1": for plans and
 /// messages.
 std::string call_text(const std::string& function, const ValueList& arguments, const std::string& subject);
-/// The same for questions to the operator: commands and statements of up to 2,000 bytes are not shortened.
+/// The same for plans and questions: commands are whole, and other texts up to 128 KiB.
 std::string whole_call_text(const std::string& function, const ValueList& arguments, const std::string& subject);
 
 }  // namespace opshost

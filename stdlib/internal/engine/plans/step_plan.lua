@@ -124,7 +124,8 @@ return function(path, options, name, s)
   planned.describe_step(path, name, frames.current(), options.undo ~= nil)
   notes.steps[path] = { title = options.title, impact = options.impact,
     is_skippable = options.skip_if_unplanned, has_own_undo = options.undo ~= nil,
-    is_harmless = step_options.is_harmless(options),
+    is_harmless = step_options.is_harmless(options), needs_no_undo = options.needs_no_undo,
+    is_of_site = options.title and options.run and native.internal("journal/source_text").is_of_site(options.run),
     irreversible = options.irreversible, is_ready = options.is_ready_step, is_handler = options.is_handler,
     ready_kind = options.kind, handlers = frames.handler_paths(),
     verifies = options.is_handler and options.verify ~= nil }

@@ -71,10 +71,12 @@ TEST_CASE("a part with an argument that is not given is left out, also where the
 
 TEST_CASE("a long or secret argument") {
   CHECK(say("run {command}", {Opaque{"<ops.shell ps aux | grep x>"}}) == "run ps aux | grep x");
-  CHECK(say("run {command}", {Value(ValueList{"sh", "-c", "one\ntwo\nthree\n"})}) == "run sh -c 'one … (4 lines)");
-  const auto long_one = say("run {command}", {Value(ValueList{std::string(1000, 'x')})});
-  CHECK(long_one.size() < 300);
-  CHECK(long_one.ends_with("…"));
+  CHECK(say("run {command}", {Value(ValueList{"sh", "-c", "one\n\n\tthree\x1b\n"})}) ==
+        "run sh -c <3 lines>\n| one\n| \n| \tthree\\x1b");
+  CHECK(say("run {command}", {Value(ValueList{"x", "a\nb", "c\nd", "e\n"})}) ==
+        "run x <2 lines> <2 lines> 'e\\n'\n| a\n| b\nand\n| c\n| d");
+  CHECK(say("halt[ with {command} as {as_user}]", {Opaque{"<ops.shell a\nb>"}}) == "halt");
+  CHECK(say("run {command}", {Value(ValueList{std::string(1000, 'x')})}) == "run " + std::string(1000, 'x'));
   const Secret secret("swordfish-1", "test");
   CHECK(say("run {command}", {Value(ValueList{"login", "--key=swordfish-1"})}) == "run login --key=***");
 }
