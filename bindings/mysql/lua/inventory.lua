@@ -61,7 +61,8 @@ local function add_route(options, host, given, via)
       :format(native.describe(host.name), native.describe(via)), { target = host.name }), 0)
   end
   local is_own = via == "ssh" or via == host.name
-  options.via = inventory_host.connect_route { host = is_own and host or via, as_user = false }
+  options.via = inventory_host.connect_route(native.globals.require("ssh").connect,
+    { host = is_own and host or via, as_user = false })
   if not is_own then limit.use_as_route(options.via) end
   options.host = value_of(host, "mysql_host") or is_own and "127.0.0.1" or host.address
   options.socket = given.socket or given.port == nil and value_of(host, "mysql_socket") or nil

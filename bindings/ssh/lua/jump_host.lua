@@ -9,5 +9,6 @@ local limit = native.internal("inventory/limit")
 ---@return any  nil: the host has none, or the script has given its own `via`
 return function(host, given)
   if given.via ~= nil or not host.via then return nil end
-  return limit.use_as_route(inventory_host.connect_route { host = host.via, as_user = false, is_jump_host = true })
+  return limit.use_as_route(inventory_host.connect_route(native.globals.require("ssh").connect,
+    { host = host.via, as_user = false, is_jump_host = true }))
 end

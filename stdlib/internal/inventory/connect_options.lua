@@ -220,11 +220,12 @@ end
 
 --- Connects to a host that the inventory has made the route to a server. The script does not know that, so its `uses`
 --- need no ssh.
----@param options table  of ssh.connect
+---@param connect function  ssh.connect
+---@param options table
 ---@return any
-function inventory_host.connect_route(options)
+function inventory_host.connect_route(connect, options)
   native.push_scope { uses = false }
-  local ok, result = native.pcall(native.globals.require("ssh").connect, options)
+  local ok, result = native.pcall(connect, options)
   native.pop_scope()
   if not ok then error(result, 0) end
   return result

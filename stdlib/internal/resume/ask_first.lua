@@ -50,7 +50,7 @@ local function stand_in(path)
   -- No script has the name of a block's step, and a rollback wants only blocks that it has reached.
   local is_reached = run.rolls_back and described(path).is_of_block
   local recorded = not is_reached and dropped.recorded(forward_path)
-  if recorded and native.internal("resume/dropped_check").has_lost_name(recorded) then return nil end
+  if recorded and native.internal("resume/lost_name")(recorded) then return nil end
   local record = native.step_state(path)
   return { path = path, is_whole = record.is_whole, frame = frame, is_taken_on = true, sent_before = record.sent }
 end

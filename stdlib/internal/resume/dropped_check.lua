@@ -7,6 +7,7 @@ local doubt = native.internal("operator/questions/doubt")
 local dropped = native.internal("resume/dropped_steps")
 local frames = native.internal("process/frame")
 local handler_rounds = native.internal("journal/handler_rounds")
+local has_lost_name = native.internal("resume/lost_name")
 local late_work = native.internal("resume/late_work")
 local notes = native.internal("journal/notes")
 local recorded_step = native.internal("ensure/resume/recorded_step")
@@ -19,7 +20,6 @@ local text = native.internal("front/text")
 local check = {}
 
 local MOST_NAMED = 20
-local LARGEST_SCRIPT = 16 * 1024 * 1024
 
 ---@type procedure.RecordedStep[]  for the last lines
 local left = {}
@@ -56,7 +56,7 @@ end
 ---@return procedure.Asked
 local function question_about(step)
   local alike = text.map(dropped.changed, function(other)
-    local is_of_same_line = other.at == step.at and (other.name == step.name or check.has_lost_name(other))
+    local is_of_same_line = other.at == step.at and (other.name == step.name or has_lost_name(other))
     return is_of_same_line and other
   end)
   local missing = text.map(alike, function(other) return not run.claimed["step:" .. other.path] and other.path end)
@@ -86,36 +86,6 @@ local function confirm(steps, frame)
   for _, step in ipairs(steps) do notes.dropped_step(step.path):set() end
 end
 
----@type table<string, string?>
-local contents = {}
-
---- True if a string of the source is the name, or a part of it from which the script builds it.
----@param source string
----@param name string
----@return boolean
-local function has_name(source, name)
-  for before, _, literal, after in source:gmatch("(%.?%.?) *([\"'])([^\n]-)%2 *([.:)]?[.:]?)") do
-    local is_part = before == ".." or after == ".." or after == "):"
-    local part = is_part and literal:match("[^%%][^%%][^%%]+")
-    if literal == name or part and name:find(part, 1, true) then return true end
-  end
-  return false
-end
-
---- True if the file that had the step is edited, and no longer has its name.
----@param step procedure.RecordedStep
----@return boolean
-function check.has_lost_name(step)
-  local own = (step.at or ""):match("([^/]+):%d+$")
-  for _, file in ipairs(dropped.files) do
-    if file:match("[^/]*$") == own then
-      contents[file] = contents[file] or native.file_bytes(file, 0, LARGEST_SCRIPT) or ""
-      if not has_name(contents[file], step.name) then return true end
-    end
-  end
-  return false
-end
-
 ---@param step procedure.RecordedStep
 ---@return boolean
 local function is_of_changed_library(step)
@@ -135,7 +105,7 @@ local function before_work(_, is_new, options)
   if not by_parent then
     by_parent = text.grouped(dropped.changed, function(step)
       local is_own_step = step.finished and not recorded_step.read(step)
-      is_nameless[step] = is_own_step and check.has_lost_name(step)
+      is_nameless[step] = is_own_step and has_lost_name(step)
       return (is_nameless[step] or is_own_step and is_of_changed_library(step)) and step.parent
     end)
   end

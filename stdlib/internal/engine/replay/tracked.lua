@@ -195,11 +195,13 @@ end
 function tracked.settle(step, cut_off, timeout)
   local acted, failed, record = false, nil, native.step_state(step.path)
   if native.is_plan() or run.options.hand_over then timeout = SHORT_WAIT end
-  if not timeout and record and not record.is_whole and not step.options.command_timeout then
+  local of_step = step.options.timeout
+  if record and not record.is_whole and not step.options.command_timeout then
     local frame = step.frame or { default_timeout = run.definition.command_timeout }
-    timeout = frames.default_timeout(frame, step.options) or LONG_COMMAND
+    of_step = frames.default_timeout(frame, step.options) or LONG_COMMAND
   end
-  timeout = timeout or step.options.timeout
+  -- A step with the timeout 0 checks its goal once, but its host needs time to answer.
+  timeout = timeout or of_step == 0 and SHORT_WAIT or of_step
   tracked.note_step(step)
   tracked.unended[step.path] = nil
   for _, change in ipairs(native.attempt_changes(step.path)) do
