@@ -187,6 +187,14 @@ same "the plan that the topic shows" "$example" "$(grep -A 3 '^stop:' "$TMPDIR/s
 run_line plan 'show plan.json'
 run_line plan 'run --as-planned'
 same "the changes" $'stop web\nstart web' "$(cat systemctl.log)"
+cat >tidy.lua <<'LUA'
+return require("ops.procedure").define { summary = "Tidy", uses = { ["local"] = "change" }, run = function(ctx)
+  ctx:step("tidy", function() require("local").run(require("ops").shell "set -e\ncd app\nrm -rf uploads", { cwd = "/srv" }) end)
+end }
+LUA
+run plan --page tidy.lua
+take plan '<3 lines>'
+same "the script that the topic shows" "$example" "$(grep -A 3 '> tidy' "$TMPDIR/stdout" | sed 's/^  //')"
 
 # --- after a failure
 

@@ -200,7 +200,10 @@ for script in p.lua plain.lua; do
   exits 0 "the first run of the plan of $script"
   says_nothing
   run run --as-planned plan.json
-  exits 5 "the second one"
+  exits 0 "the second one"
+  mentions "has already done the plan plan.json; nothing was sent"
+  run run --as-planned plan.json "$script"
+  exits 5 "the second one with its whole command line"
   hide_ids
   mentions 'the plan plan.json has already run: the run RUN (done) has sent an unrepeatable change. Nothing was sent. To make the changes again, save a new plan'
   run plan --save plan.json "$script"
@@ -228,7 +231,7 @@ run run --as-planned plan.json
 exits 5 "an input that is never the planned one"
 hide_ids
 mentions "opshost resume RUN --without-plan"
-run run --as-planned plan.json
+run run --as-planned plan.json p.lua
 exits 5 "the plan of a stopped run"
 mentions "prints the commands that continue that run"
 run resume last --without-plan --as-planned plan.json

@@ -89,18 +89,19 @@ with_variable
 run run p.lua
 mv "$OPSHOST_STATE"/runs/*/variables-* .
 run resume last --rollback
-exits 2 "a rollback without the variables"
+exits 5 "a rollback without the variables"
 mentions 'the undo of "switch" lacks old'
 holds "the other undo is not named" test "$(grep -c 'undo of "other"' "$TMPDIR/stderr")" = 0
 : >log
 run resume last --rollback --answer "$(grep -o "switch (variables)@[0-9a-f]*=continue" "$TMPDIR/stderr" | head -n 1)"
-exits 2 "no answer calls that undo"
+exits 5 "no answer calls that undo"
 logged ""
 eval "run $(sed -n 's/^To roll back the rest now.*: opshost //p' "$TMPDIR/stderr")"
 exits 7 "the printed command leaves it pending"
 mv variables-* "$OPSHOST_STATE"/runs/*/
 run resume last
-exits 0 "for the owner"
+mentions "is rolled back"
+logged "undo-other back-to-one"
 
 procedure_2 "local old
 ctx:step('block', function() machine.run { 'sh', '-c', 'cd \"\$OPSHOST_STATE\"/runs/*/ && mkdir variables-\$(id -u)' } end)

@@ -137,7 +137,7 @@ opshost: Taking over the run RUN from WHO:
   state       disconnected while running; last record at TIME
   in effect   drained
 The procedure uses `local`, which is this machine from now on.
-The takeover is safe only if the run has not continued on FIRST without its copy.
+No record on a host can confirm this journal. The takeover is safe only if the run has not continued on FIRST without its copy.
 There is no terminal to confirm this; if you are sure, add --take-over [answer.needed]
 To answer yes: opshost resume --yes RUN --take-over
 END

@@ -82,6 +82,7 @@ guide 05:00 "$(date -d '+6 hours' +%H:%M)" <<'END'
 0 opshost plan --save plan.json deploy.lua || [ $? = 10 ]
 0 opshost show plan.json --markdown >plan.md
 0 opshost run --as-planned plan.json --yes --note "commit $CI_COMMIT_SHA, started by $GITLAB_USER_LOGIN"
+0 opshost resume --as-planned plan.json --rollback --yes
 0 opshost run rotate.lua --inventory production --yes --if-locked replace --until 05:00 --json >>rotate.log
 END
 holds "cron's log has the result" grep -qE '"state": ?"done"' rotate.log

@@ -4,11 +4,12 @@ import json
 import re
 import shutil
 import signal
+import subprocess
 import sys
 
 import yaml
 
-from team import HERE, Wrong, in_new_team, wait_until
+from team import HERE, PATIENCE, Wrong, in_new_team, wait_until
 
 GITHUB, ROLLBACK, GITLAB = map(yaml.safe_load, re.findall(
     r"^```yaml\n(.*?)^```", (HERE.parents[2] / "docs/guides/teams.md").read_text(), re.M | re.S))
@@ -135,11 +136,37 @@ def a_late_ready_step_fails(team):
         raise Wrong("the file was written after the rollback")
 
 
+def a_waiting_run_is_taken(team):
+    script = team.checkout("ann") / team.script
+    script.write_text(script.read_text().replace('ctx:step("migrate"', 'ctx:confirm("go", { text = "Go on?" })\n'
+                                                 'ctx:step("migrate"'))
+    shutil.copy(script, team.checkout("bob"))
+    screen = team.folder / "screen"
+    first = team.start_program("ann", ["script", "-qefc", f"opshost run {team.script}", str(screen)],
+                               stdin=subprocess.PIPE)
+    try:
+        wait_until(lambda: screen.exists() and "[y/N]" in screen.read_text(), "the question")
+        run = next((team.folder / "ops1/runs").iterdir()).name
+        expect(team.run("bob", "resume", run, "--yes"), 5, "--take-over takes it")
+        bob = team.start_program("bob", ["opshost", "resume", run, "--take-over"], SUDO_USER="bob")
+        expect(team.end("bob", bob), 3, "Go on?")
+        expect(team.run("carol", "runs"), 0, ", now bob (as ")
+        expect(team.run("bob", "resume", run, "--yes"), 0)
+        first.stdin.write("y\n")
+        first.stdin.flush()
+        first.wait(timeout=PATIENCE)
+        expect(team.end("ann", first), 5, "has its journal on ops1")
+    finally:
+        first.kill()
+    expect_log(team, RELEASED)
+
+
 def main():
     plays = {name: lambda team, jobs=jobs: pipeline(team, jobs) for name, jobs in JOBS.items()}
     plays.update({play.__name__: play for play in (
         a_later_run_fails_the_old_job, the_hosts_know_a_used_plan, an_outdated_copy_is_refused,
-        a_refusal_leaves_the_run_with_its_owner, the_copy_ends_a_record, a_late_ready_step_fails)})
+        a_refusal_leaves_the_run_with_its_owner, the_copy_ends_a_record, a_late_ready_step_fails,
+        a_waiting_run_is_taken)})
     results = {name: in_new_team(sys.argv[1], name, plays[name]) for name in sys.argv[2:] or plays}
     print(*(f"ok      {name}" for name, result in results.items() if result != "wrong"), sep="\n")
     return "wrong" in results.values()

@@ -82,11 +82,11 @@ exec {opshost} journal-copy team
                 for number, name in enumerate(HOSTS, 1)))
         return checkout
 
-    def start_program(self, member, argv, **variables):
+    def start_program(self, member, argv, stdin=subprocess.DEVNULL, **variables):
         environment = {**os.environ, "PATH": f"{self.folder}/bin:{os.environ['PATH']}",
                        "OPSHOST_STATE": f"{self.folder}/{member}.state", **variables}
         return subprocess.Popen(argv, cwd=self.checkout(member), env=environment, text=True,
-                                stdin=subprocess.DEVNULL, stdout=subprocess.PIPE, stderr=subprocess.STDOUT)
+                                stdin=stdin, stdout=subprocess.PIPE, stderr=subprocess.STDOUT)
 
     def start(self, member, *words, fault=""):
         return self.start_program(member, [self.opshost, *words], FAULT=fault)

@@ -55,9 +55,9 @@ function lost_variables.refuse(undos, answer)
   local without = command.plus(command.with(base, "--skip-step", steps), { answer })
   local way_on = text.any(undos, function(undo) return undo.frame.forbid_skips end) and ""
     or "\nTo roll back the rest now, and leave these undos pending: " .. command.line(without)
-  run.abort(native.new_error("procedure.no_value", "variables of the run cannot be restored here, so nothing was"
-    .. " undone:" .. text.listing(lines, MOST_NAMED) .. "\nRoll back as the user and on the machine that began the run,"
-    .. " or set the values in the script and add --edited." .. way_on,
+  run.abort(native.new_error("procedure.refused", "variables of the run cannot be restored here, so nothing was undone:"
+    .. text.listing(lines, MOST_NAMED) .. way_on .. "\nOtherwise roll back as the user and on the machine that began"
+    .. " the run, or set the values in the script and add --edited",
     { detail = { internal = { hints = { advice = "", says_nothing_done = true } } } }))
 end
 
