@@ -51,6 +51,20 @@ local function has_changed(run, record)
   return text.any(run.changes, function(change) return change.host == record.host and change.answered end)
 end
 
+---@param run history.Run
+---@param host string
+---@param entry others.Entry  that the journal lacks
+local function refuse(run, host, entry)
+  local lines = {
+    ("the copy of the journal of the run %s is out of date: the record on %s shows that %s on %s has continued that run"
+      .. " (%s, %s)."):format(run.id, host, entry.user, entry.machine, entry.state, entry.time),
+    "If it has ended, or that machine is lost, free its hosts: " .. command.line(command.abandon(run.id)),
+    "Otherwise continue it there. A takeover would repeat changes, so nothing was changed",
+  }
+  error(native.new_error("procedure.refused", table.concat(lines, "\n"),
+    { detail = { is_outdated_copy = true, internal = { hints = { advice = "" } } } }), 0)
+end
+
 --- Raises if a host knows more of the run. True: the run is done, or all its hosts confirm its journal.
 ---@param folder history.Folder
 ---@return boolean
@@ -72,13 +86,7 @@ return function(folder)
       return entry.run == run.id and not entry.ended_by and entry
     end)
     local unknown = unknown_entry(run, entries)
-    if unknown then
-      error(native.new_error("procedure.refused", ("the copy of the journal of the run %s is out of date: the record on"
-        .. " %s shows that %s on %s has continued that run (%s, %s). A takeover would repeat changes, so nothing was"
-        .. " changed.\nContinue the run there. If it has ended, or that machine is lost, free its hosts: %s"):format(
-        run.id, record.host, unknown.user, unknown.machine, unknown.state, unknown.time,
-        command.line(command.abandon(run.id))), { detail = { is_outdated_copy = true } }), 0)
-    end
+    if unknown then refuse(run, record.host, unknown) end
     local has_old_entry = text.any(entries, function(entry) return not entry.session end)
     is_confirmed = is_confirmed and record.runs ~= nil and not has_old_entry
       and (entries[1] ~= nil or not has_changed(run, record))

@@ -54,6 +54,8 @@ as bob
 edited() {
   rm -rf "$team/ops1" "$team/bob.state"
   cp -a "$team/unedited" "$team/ops1"
+  # The host would show that this copy is outdated.
+  sed -i "/\"is_taken_over\":true.*\"run\":\"$id\"/d" "$(getent passwd "$LAB_SSH_KEY_USER" | cut -d: -f6)"/.opshost/runs/runs.*
   /usr/bin/python3 -B "$OPSHOST_SOURCE/tests/stdlib/teams/edit_journal.py" "$team/ops1/runs/$id/journal.jsonl" \
     "import hashlib; outside = '$team/outside'; tool = outside + '/tool.sh'; checkout = '$team/alice'
 def as_script(path, real): start.update(script=path, procedure=path, files=[
