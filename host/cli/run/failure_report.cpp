@@ -7,7 +7,6 @@
 #include "host/cli/natives/front_end.hpp"
 #include "host/cli/run/advice.hpp"
 #include "host/cli/stdout_damage.hpp"
-#include "host/runtime/base/os/ci_job.hpp"
 #include "host/runtime/base/secrets/secret.hpp"
 #include "host/runtime/base/text/json_text.hpp"
 #include "host/runtime/journal/fleet/shard_journal.hpp"
@@ -297,8 +296,6 @@ void report_end(RunJournal& run, const std::string& state, const Value& value, c
   }
   const auto text = is_silent ? "" : ending ? ending->text : plain_ending(run.folder(), history);
   if (!text.empty()) say(text);
-  // The state directory of a job is gone with its runner, so only its log can name the run for a rollback.
-  if (is_silent && is_ci_job()) say("opshost: the run " + run.folder().id + " is done\n");
 }
 
 void report_refusal(const Outcome& outcome, const journal::RunFolder& folder, const SessionOptions& session,

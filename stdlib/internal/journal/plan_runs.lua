@@ -16,7 +16,7 @@ local HAS_ENDED = { done = true, rolled_back = true, abandoned = true }
 ---@field is_running boolean
 ---@field is_open boolean  it has stopped before its end, and a resume goes forward
 ---@field is_rolling_back boolean
----@field has_changes boolean
+---@field has_changes boolean  and is neither rolled back nor abandoned
 ---@field is_used boolean  it has sent an unrepeatable change
 ---@field has_succeeded boolean  it is done, with exit code 0
 ---@field later_run string?  after its success, that one has changed its subjects
@@ -33,8 +33,8 @@ local function facts_of(folder)
   local has_stopped = not has_ended and not run.is_script and (run.unfinished or not run.result)
   return { id = run.id, state = run.state_text, is_script = run.is_script, is_running = run.is_running,
     is_open = has_stopped and not run.is_bound_to_rollback, is_rolling_back = has_stopped and run.is_bound_to_rollback,
-    has_changes = text.find(run.changes, true, "sent") ~= nil, is_used = run:unrepeatable_change() ~= nil,
-    has_succeeded = has_succeeded, later_run = later and later.id or nil }
+    has_changes = text.find(run.changes, true, "sent") ~= nil and (run.state == "done" or not has_ended),
+    is_used = run:unrepeatable_change() ~= nil, has_succeeded = has_succeeded, later_run = later and later.id or nil }
 end
 
 ---@param checksum string  of the plan

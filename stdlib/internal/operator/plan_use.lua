@@ -29,12 +29,21 @@ local function refuse(plan, run)
   error(native.new_error("gate.not_planned", ("the plan %s %s"):format(plan.name, reason_against(run))), 0)
 end
 
+---@param plan team.PlanQuery
+---@param failure table  of the machine with the copies
+local function refuse_unknown(plan, failure)
+  error(native.new_error("gate.not_planned", ("it is unknown what the team has done with the plan %s: %s. Nothing was"
+    .. " sent. If you are sure that nobody has run it, add --journal-copy none"):format(plan.name, failure.message)), 0)
+end
+
 --- Two jobs may start together. Each looks again once its own run is visible, so at least one sees the other.
 ---@param plan team.PlanQuery
 ---@param before history.PlanRun[]
 ---@param id string  of the new run
 local function check_again(plan, before, id)
-  for _, run in ipairs((plan_runs(plan, id))) do
+  local found, failure = plan_runs(plan, id)
+  if failure then refuse_unknown(plan, failure) end
+  for _, run in ipairs(found) do
     local is_new = run.is_open and not text.find(before, run.id, "id")
     if run.is_running or run.is_used or is_new then refuse(plan, run) end
   end
@@ -46,12 +55,15 @@ end
 return function(plan)
   local target = not plan.without_copy and (plan.target or (native.project or {}).journal_copy)
   if target then machine.use(target, native.project, native.chosen_inventory()) end
-  -- If the machine does not answer, the new run is refused when it connects.
-  local found = plan_runs(plan, nil)
+  local found, failure = plan_runs(plan, nil)
   local run = text.find(found, true, "is_running") or text.find(found, true, "is_used")
     or text.find(found, true, "is_rolling_back") or plan.may_continue and text.find(found, true, "is_open")
   if not run then
-    held.check_plan = function(id) check_again(plan, found, id) end
+    -- Only a procedure with changes needs the machine.
+    function held.check_plan(id)
+      if failure then refuse_unknown(plan, failure) end
+      check_again(plan, found, id)
+    end
     return nil
   end
   if plan.may_continue and run.is_open and not run.is_running then
@@ -59,6 +71,8 @@ return function(plan)
       message = ("the plan %s has the unfinished run %s (%s); resuming it"):format(plan.name, run.id, run.state) }
   end
   if not run.has_succeeded or run.later_run or not plan.may_continue then refuse(plan, run) end
+  -- A colleague may have rolled it back.
+  if failure and not run.is_script then refuse_unknown(plan, failure) end
   return { id = run.id,
     message = ("the run %s has already done the plan %s; nothing was sent"):format(run.id, plan.name) }
 end

@@ -413,7 +413,8 @@ local function perform(procedure, request)
   end
   if not run.resuming and not host_records then return work(definition, p, request) end
   local ok, result = raw_pcall(work, definition, p, request)
-  if host_records and not native.is_stop(result) then host_records.flush(not ok) end
+  local is_interrupted = native.is_stop(result) and result.code ~= "gate.not_planned"
+  if host_records and not is_interrupted then host_records.flush(not ok) end
   if run.resuming then native.internal("resume/leftovers").tell() end
   if not ok then raw_error(result, 0) end
   return result

@@ -59,8 +59,10 @@ local function question_about(step)
     local is_of_same_line = other.at == step.at and (other.name == step.name or has_lost_name(other))
     return is_of_same_line and other
   end)
-  local missing = text.map(alike, function(other) return not run.claimed["step:" .. other.path] and other.path end)
-  return doubt.about("not reached", { path = alike[1].path, choices = { "continue" },
+  local missing = text.map(alike, function(other)
+    return not run.claimed["step:" .. other.path] and not notes.dropped_step(other.path):read() and other.path
+  end)
+  return doubt.about("not reached", { path = alike[1].path, subject = dropped.edit_id(), choices = { "continue" },
     text = "These steps have made changes, but the edited script has not reached them:"
       .. text.listing(missing, MOST_NAMED)
       .. "\nIf you have renamed such a step, restore its name: under a new name it runs again.\n",
@@ -149,7 +151,8 @@ local function before_reentry(block)
       end)
       local cause = ("The edited script has work for the finished host %s, but %s is still out of service.")
         :format(item.path:match("[^/]*$"), other)
-      native.internal("operator/questions/hosts_out").confirm(block, { other }, cause, finished)
+      native.internal("operator/questions/hosts_out").confirm(block, { other }, cause, finished,
+        block.name .. dropped.edit_id())
       return
     end
   end

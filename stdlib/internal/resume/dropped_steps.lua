@@ -27,6 +27,7 @@ local text = native.internal("front/text")
 ---@field is_guarded boolean?  its undo needs a lock or a guard
 
 local dropped = {
+  LARGEST_SCRIPT = 16 * 1024 * 1024,
   is_active = false,
   ---@type procedure.RecordedStep[]  those that have sent a change
   changed = {},
@@ -35,6 +36,18 @@ local dropped = {
   ---@type string[]  the paths of the items that an earlier process has finished
   finished_items = {},
 }
+
+---@type string?
+local edit_id
+
+--- Differs for each edit, so that an answer about one does not hold for the next.
+---@return string
+function dropped.edit_id()
+  edit_id = edit_id or table.concat(text.map(dropped.files, function(file)
+    return native.sha256(native.file_bytes(file, 0, dropped.LARGEST_SCRIPT) or file)
+  end))
+  return edit_id
+end
 
 --- The first format in which every journal shows which steps have an undo.
 local FORMAT_WITH_UNDOS = 5

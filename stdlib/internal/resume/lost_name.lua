@@ -3,8 +3,6 @@ local native = ...
 
 local dropped = native.internal("resume/dropped_steps")
 
-local LARGEST_SCRIPT = 16 * 1024 * 1024
-
 ---@type table<string, string?>
 local contents = {}
 
@@ -28,7 +26,7 @@ return function(step)
   local own = (step.at or ""):match("([^/]+):%d+$")
   for _, file in ipairs(dropped.files) do
     if file:match("[^/]*$") == own then
-      contents[file] = contents[file] or native.file_bytes(file, 0, LARGEST_SCRIPT) or ""
+      contents[file] = contents[file] or native.file_bytes(file, 0, dropped.LARGEST_SCRIPT) or ""
       if not has_name(contents[file], step.name) then return true end
     end
   end

@@ -24,6 +24,8 @@ return function(refusal, failure)
   for _, name in ipairs { "obstacles", "can_keep", "can_restore", "can_revert" } do
     detail[name] = other_detail[name]
   end
+  local problem = detail.obstacles and native.internal("rollback/listed_obstacles").store(detail.obstacles)
+  reasons[#reasons + 1] = problem and "this list cannot be stored, so --obstacles accepts any: " .. problem or nil
   detail.needs_edited = run.is_edited and not run.options.edited or nil
   reasons[#reasons + 1] = detail.later_runs and detail.needs_edited
     and "files of the run were edited, so it needs --edited" or nil

@@ -6,6 +6,7 @@ local native = ...
 local run = native.internal("process/run")
 local causes = native.internal("rollback/obstacle_cause")
 local frames = native.internal("process/frame")
+local listed_obstacles = native.internal("rollback/listed_obstacles")
 local obstacles = native.internal("process/obstacles")
 local text = native.internal("front/text")
 
@@ -228,13 +229,10 @@ end
 
 --- Raises if an earlier process has listed obstacles, and there is a further one now. --obstacles accepts that list.
 local function refuse_unlisted()
-  local is_listed = {}
-  for _, session in ipairs(native.internal("journal/run").read(native.run_folder(), 0).sessions) do
-    local detail = session.result and (session.result.error or {}).detail
-    local listed = type(detail) == "table" and detail.obstacles
-    for _, one in ipairs(type(listed) == "table" and listed or {}) do is_listed[one.step or ""] = true end
+  local is_listed = listed_obstacles.read()
+  local function is_new(obstacle)
+    return not obstacle.is_uncertain and not is_listed[native.redact_as_stored(obstacle.step or "")]
   end
-  local function is_new(obstacle) return not obstacle.is_uncertain and not is_listed[obstacle.step or ""] end
   if next(is_listed) and text.any(ahead, is_new) then error(look_ahead.error_of(ahead), 0) end
 end
 

@@ -16,7 +16,7 @@ local USUAL_SILENCE_MS, LONGEST_WAIT = 4000, 30
 ---@return team.CopyState
 local function await_disconnection(id, state, takes_over)
   local began, has_warned = native.now(), false
-  local is_revoked = state.word == "busy" and takes_over and machine.ask("revoke", { id = id })
+  local is_revoked = state.word == "busy" and takes_over and machine.try_any_version(machine.ask, "revoke", { id = id })
   while state.word == "busy" do
     if state.silent_ms > USUAL_SILENCE_MS and not has_warned then
       has_warned = true

@@ -14,8 +14,8 @@ local fetched = {
   --- The paths of the steps that other machines have begun.
   ---@type table<string, true?>
   steps = {},
-  --- True if this machine uses the same account on that host. The records on the hosts tell that (host_records.lua).
-  ---@type fun(host: string?, account: string?): boolean
+  --- True if this machine has the account that has sent the change. host_records.lua can tell that.
+  ---@type fun(change: table, account: string?): boolean
   is_own_account = function() return false end,
 }
 

@@ -166,6 +166,19 @@ function machine.try(fn, ...)
   return nil, result
 end
 
+--- Like `try`, also for a machine whose opshost is too old for a question.
+---@generic T
+---@param fn fun(...): T
+---@param ... any
+---@return T?
+---@return table?
+function machine.try_any_version(fn, ...)
+  local ok, result, failure = native.pcall(machine.try, fn, ...)
+  if ok then return result, failure end
+  if not native.is_error(result) or result.code ~= "journal.newer" then error(result, 0) end
+  return nil, result
+end
+
 --- Calls a function of answers.lua on the machine in use.
 ---@param name string
 ---@param arguments table

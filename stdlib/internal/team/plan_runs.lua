@@ -33,7 +33,7 @@ end
 ---@return table?
 return function(plan, except)
   local found, failure = {}, nil
-  if native.copy_target() then found, failure = machine.try(runs_there, plan, except) end
+  if native.copy_target() then found, failure = machine.try_any_version(runs_there, plan, except) end
   found = found or {}
   for _, run in ipairs(runs_here(plan.checksum, plan.saved, except)) do
     if not text.find(found, run.id, "id") then table.insert(found, run) end

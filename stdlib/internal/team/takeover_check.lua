@@ -32,23 +32,31 @@ end
 ---@param entries others.Entry[]  of this run in one record
 ---@return others.Entry?
 local function unknown_entry(run, entries)
-  local is_known, processes = {}, {}
-  for _, session in ipairs(run.sessions) do is_known[record_setup.session_of(session)] = true end
+  local is_known, has_reached, processes = {}, {}, {}
+  for _, session in ipairs(run.sessions) do
+    is_known[record_setup.session_of(session)], has_reached[(session.result or {}).state or ""] = true, true
+  end
   return text.first(entries, function(entry)
     processes[entry.process] = true
     if entry.session and not is_known[entry.session] then return entry end
     if entry.session and not run.start.copy_is_optional then return nil end
-    local has_ended = entry.state == "ended" and run.state ~= "done" or entry.state == "rolled back" and run.changes[1]
+    local has_ended = entry.state == "ended" and not has_reached.done
+      or entry.state == "rolled back" and not has_reached.rolled_back and text.find(run.changes, true, "sent")
     return (has_ended or #text.keys(processes) > #run.sessions) and entry
   end)
 end
 
---- True if the run has sent a change to that host, so that its record must have an entry.
+--- True if each process that has changed the host has an entry. Otherwise one had another account, or was of 0.8.0.
 ---@param run history.Run
----@param record others.HostRecord
+---@param host string
+---@param entries others.Entry[]  of this run in the host's records
 ---@return boolean
-local function has_changed(run, record)
-  return text.any(run.changes, function(change) return change.host == record.host and change.answered end)
+local function has_all_sessions(run, host, entries)
+  return not text.any(run.changes, function(change)
+    local has_arrived = change.host == host and change.answered and change.sent
+    local is_announced = has_arrived and not native.internal("step_kind").is_cleanup(change.step)
+    return is_announced and not text.find(entries, record_setup.session_at(run, change.record), "session")
+  end)
 end
 
 ---@param run history.Run
@@ -81,15 +89,23 @@ return function(folder)
     record:read(native.internal("locks/other_runs/record_file").SHORT_WAIT)
     record:release()
   end)
+  local has_entry, by_host = false, {}
   for _, record in ipairs(records) do
-    local entries = text.map(record.runs and record.runs.reading.entries or {}, function(entry)
-      return entry.run == run.id and not entry.ended_by and entry
+    local all = text.map(record.runs and record.runs.reading.entries or {}, function(entry)
+      return entry.run == run.id and entry
     end)
+    local entries = text.map(all, function(entry) return not entry.ended_by and entry end)
     local unknown = unknown_entry(run, entries)
     if unknown then refuse(run, record.host, unknown) end
-    local has_old_entry = text.any(entries, function(entry) return not entry.session end)
-    is_confirmed = is_confirmed and record.runs ~= nil and not has_old_entry
-      and (entries[1] ~= nil or not has_changed(run, record))
+    -- Somebody may have abandoned or replaced the run while its copy was down.
+    local is_given_up = all[1] and all[#all].ended_by
+    has_entry, by_host[record.host] = has_entry or entries[1] ~= nil, text.append(by_host[record.host] or {}, entries)
+    is_confirmed = is_confirmed and record.runs ~= nil and not is_given_up
   end
+  for host, entries in pairs(by_host) do is_confirmed = is_confirmed and has_all_sessions(run, host, entries) end
+  -- Empty records prove something only for the account in which the run would have written.
+  local who = run.sessions[#run.sessions].first.who or {}
+  local is_untouched = not run.changes[1] and (who.sudo_user or who.user) == native.person()
+  is_confirmed = is_confirmed and (has_entry or is_untouched)
   return is_done or is_confirmed
 end

@@ -35,8 +35,8 @@ return function(folder, is_confirmed)
     return not change.answered and ("%s: %s"):format(change.step, change.call)
   end)
   for _, line in ipairs(shortened(open)) do add("in doubt", line) end
-  lines[#lines + 1] = open[1] and ("%s can begin no further change. If one in doubt is no ssh command, it may still"
-    .. " arrive."):format(run.machine)
+  lines[#lines + 1] = open[1] and ("%s can begin no further change. One in doubt may still arrive, unless it is a"
+    .. " tracked command or a ready step, and you use the same account on its host."):format(run.machine)
   lines[#lines + 1] = (start.uses or {})["local"] and "The procedure uses `local`, which is this machine from now on."
   lines[#lines + 1] = not is_confirmed and ("No record on a host can confirm this journal. The takeover is safe only"
     .. " if the run has not continued on %s without its copy."):format(run.machine) or nil

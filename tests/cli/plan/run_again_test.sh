@@ -48,5 +48,5 @@ run run --as-planned plan.json
 CI=true run run --as-planned plan.json
 exits 0 "a plan without an unrepeatable change runs again"
 logged "start start"
-holds "a job names its run" grep -qE '^opshost: the run [0-9-]+ is done$' "$TMPDIR/stderr"
+holds "a job names its run" grep -qE 'the run [0-9-]+ ends: done$' "$TMPDIR/stderr"
 finish

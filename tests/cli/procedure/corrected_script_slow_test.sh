@@ -81,7 +81,7 @@ fails_on b
 sed -i s/shpo/shop/ p.lua
 touch fail-restart-b
 asks 'but b is still out of service' --edited --yes
-run resume last --edited --answer 'b (serial)=continue' --on-failure rollback
+run resume last --edited --answer "$(grep -om 1 'b (serial)@[0-9a-f]*=continue' "$TMPDIR/stderr")" --on-failure rollback
 exits 2 "a resume that fails again, and rolls back by itself"
 same "has removed the file of the old path" "" "$(ls b)"
 
@@ -163,7 +163,7 @@ exits 3 "a resume asks before a renamed step runs again"
 logged ""
 mentions 'These steps have made changes, but the edited script has not reached them:'
 mentions '  a/drained/migarte'
-mentions " --edited --answer 'a/drained/migarte (not reached)=continue'"
+mentions " --edited --answer 'a/drained/migarte (not reached)@"
 
 deployment "$MIGRATE"
 fails_on b
@@ -171,7 +171,7 @@ sed -i /migarte/d p.lua
 run resume last --edited
 exits 3 "and after its line was deleted"
 asks 'has not reached them' --yes
-run resume last --answer 'a/drained/migarte (not reached)=continue'
+answers continue
 exits 0 "one answer covers all hosts"
 logged "restart-b return-b"
 mentions '"b/drained/migarte" made changes'

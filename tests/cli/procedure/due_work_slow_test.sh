@@ -103,6 +103,16 @@ run resume last
 mentions "is rolled back"
 logged "undo-other back-to-one"
 
+with_variable
+fails_at last
+rm "$OPSHOST_STATE"/runs/*/variables-*
+touch fail-last
+: >log
+run resume last --in-doubt retry
+run resume last --in-doubt retry --on-failure rollback --answer "$(grep -om 1 "switch (variables)@[0-9a-f]*=continue" "$TMPDIR/stderr")"
+mentions 'the undo of "switch" lacks old'
+logged ""
+
 procedure_2 "local old
 ctx:step('block', function() machine.run { 'sh', '-c', 'cd \"\$OPSHOST_STATE\"/runs/*/ && mkdir variables-\$(id -u)' } end)
 ctx:step('switch', function() old = 'one' sh 'switch' end) ctx:log(old)"

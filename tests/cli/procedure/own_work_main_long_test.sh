@@ -28,7 +28,7 @@ edited=()
 for read in "machine.read_file(host .. '/conf')" "machine.read({ 'cat', host .. '/conf' }).stdout"; do
   fails_on_b "on:file(host .. '/bak', $read) on:file(host .. '/conf', $read .. 'more\n')"
   run resume last "${edited[@]}"
-  exits 0 "a step that has used $read"
+  exits 7 "a step that has used $read"
   said 'the step "b/file b/bak" wants another state now, but does not run again'
   same "the copy" old "$(cat b/bak)"
   serves "old more old more old more"
@@ -54,7 +54,7 @@ for answer in retry:two skip:one; do
   said "its target is back in the state before it"
   restarts "1 0 0"
   answers "${answer%:*}"
-  exits 0 "the answer $answer"
+  exits "$([[ $answer == retry:* ]] && echo 7 || echo 0)" "the answer $answer"
   same "the link" "${answer#*:}" "$(readlink b/current)"
 done
 

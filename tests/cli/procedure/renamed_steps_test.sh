@@ -26,7 +26,7 @@ asks() {
 MIGRATE='ctx:step("migrate", function() sh("migrate") sh("index") end)'
 edited "$MIGRATE" 's/step("migrate"/step("migrate db"/'
 asks "the old name is still a word of the command"
-run resume last --answer 'migrate (not reached)=continue'
+answers continue
 exits 0 "the operator wants it again"
 logged "migrate index check"
 edited "$MIGRATE" 's/^ctx:step("migrate".*/ctx:group("db", function() & end)/'
@@ -46,4 +46,13 @@ same "the data" new "$(<data/rows)"
 edited 'ctx:handler("restrat", { repeatable = true, run = function() sh("restart") end },
   function() on:file("conf", "x", { name = "confgi" }) end)' 's/restrat/restart/; s/confgi/config/' restart
 exits 3 "a restart that no handler would make"
+
+edited 'for _, name in ipairs { "index", "column" } do ctx:step(name, function() sh(name:sub(1, 3)) end) end' 's/"index", //'
+touch fail-check
+answers continue
+exits 2 "one step of a loop is dropped"
+: >log
+sed -i 's/"column"/"col"/' p.lua
+run resume last --edited
+asks "that answer does not hold for the next edit"
 finish

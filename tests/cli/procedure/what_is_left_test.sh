@@ -48,6 +48,14 @@ exits 2 "the answer does not cover one that the operator has not seen"
 said "b/conf"
 run resume last --rollback --obstacles restore
 exits 0 "until it is listed"
+run run p.lua
+echo hotfix >a/conf
+echo "-- edited" >>p.lua
+run resume last --rollback
+exits 5 "an obstacle among other reasons"
+echo hotfix >b/conf
+run resume last --rollback --edited --obstacles restore
+exits 2 "that list counts too"
 
 scenario "ctx:step('create', function() machine.run { 'true' } machine.write_file('gone/file', '') end) deploy('a')"
 run run p.lua

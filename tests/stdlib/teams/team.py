@@ -6,12 +6,14 @@ import os
 import pathlib
 import shutil
 import subprocess
+import sys
 import tempfile
 import time
 
 HERE = pathlib.Path(__file__).resolve().parent
 HOSTS = ["web1", "web2"]
 PATIENCE = 120
+RELEASED = [f"{host} {word}" for host in HOSTS for word in ("drain", "migrate", "undrain")]
 PROCEDURE = """
 local ensure, procedure, ssh = require "ops.ensure", require "ops.procedure", require "ssh"
 return procedure.define {
@@ -35,6 +37,27 @@ return procedure.define {
   end,
 }
 """
+# For a `body` of its own. `sql` stands for a change that is not made over ssh.
+ON_ONE_HOST = """
+local machine, procedure, ssh = require "local", require "ops.procedure", require "ssh"
+return procedure.define {
+  summary = "Deploy", uses = { ssh = "change", ["local"] = "change" }, %(fields)s
+  params = { host = procedure.param.host { default = "web1" } },
+  run = function(ctx, p)
+    local function send(word, is_repeatable)
+      ssh.connect(p.host):run({ "sh", "-c",
+        'test ! -e fail-$0 && echo "$0" >>log && while test -e hold-$0; do sleep 0.05; done', word },
+        { repeatable = is_repeatable, cwd = "%(world)s" })
+    end
+    local function sql(word) machine.append_file("%(world)s/log", word .. "\\n") end
+    local function gate(name)
+      ctx:step("gate " .. name, function() machine.read { "test", "!", "-e", "%(world)s/closed-" .. name } end)
+    end
+    %(body)s
+    return send ~= nil and sql ~= nil and gate ~= nil
+  end,
+}
+"""
 
 
 class Wrong(Exception):
@@ -54,7 +77,9 @@ class Team:
 
     def __init__(self, opshost, folder, world):
         self.opshost, self.folder, self.world, self.transcript = opshost, folder, world, []
-        self.parallel, self.has_copy = 1, True
+        self.parallel, self.has_copy, self.body, self.fields = 1, True, None, ""
+        (world / "log").touch()
+        (world / "log").chmod(0o666)
         # The records on the hosts go by the name of the procedure.
         self.script = f"deploy_{folder.name[-8:]}.lua"
         (folder / "bin").mkdir()
@@ -71,7 +96,7 @@ exec {opshost} journal-copy team
         checkout = self.folder / member
         if not checkout.exists():
             (checkout / ".git").mkdir(parents=True)
-            (checkout / self.script).write_text(PROCEDURE % {"world": self.world, "parallel": self.parallel})
+            (checkout / self.script).write_text((ON_ONE_HOST if self.body else PROCEDURE) % vars(self))
             copy = 'journal_copy = "ops1"\n' if self.has_copy else ""
             (checkout / "opshost.toml").write_text(copy + 'inventory = "hosts.ini"\n')
             (checkout / "hosts.ini").write_text("".join(
@@ -100,8 +125,7 @@ exec {opshost} journal-copy team
         return self.end(member, self.start(member, *words))
 
     def log(self):
-        path = self.world / "log"
-        return path.read_text().splitlines() if path.exists() else []
+        return (self.world / "log").read_text().splitlines()
 
     def records(self, state, run):
         path = self.folder / state / "runs" / run / "journal.jsonl"
@@ -131,3 +155,22 @@ def in_new_team(opshost, title, play):
             return "wrong"
         finally:
             shutil.rmtree(world)
+
+
+def expect(result, code, *parts):
+    if result[0] != code or not all(part in result[1] for part in parts):
+        raise Wrong(f"expected exit code {code} and {parts}")
+    return result[1]
+
+
+def expect_log(team, lines):
+    if team.log() != lines:
+        raise Wrong(f"expected the log {lines}")
+
+
+def play_all(plays):
+    """For a command line OPSHOST [NAME...]. Returns true if one has gone wrong."""
+    results = {play.__name__: in_new_team(sys.argv[1], play.__name__, play)
+               for play in plays if play.__name__ in sys.argv[2:] or not sys.argv[2:]}
+    print(*(f"ok      {name}" for name, result in results.items() if result != "wrong"), sep="\n")
+    return "wrong" in results.values()

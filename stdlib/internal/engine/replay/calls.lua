@@ -149,7 +149,8 @@ end
 ---@return boolean
 local function has_found_it_gone(watch, called, failure)
   local is_resent = watch.position.resends == "always" and watch.count == watch.expected
-  return is_resent and called.name:find("[.:]delete") ~= nil and native.to_error(failure).code:find("not_found$") ~= nil
+  return is_resent and function_reads.deletes_known_object(called.name)
+    and native.to_error(failure).code:find("not_found$") ~= nil
 end
 
 ---@param watch procedure.Watch

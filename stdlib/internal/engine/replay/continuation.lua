@@ -121,6 +121,12 @@ local function follows_new_fact(step, question)
   return native.internal("process/renewed_facts").after(step.frame, sent_at) ~= nil
 end
 
+---@param called string
+---@return boolean
+local function deletes_known_object(called)
+  return native.internal("engine/replay/function_reads").deletes_known_object(called)
+end
+
 --- Decides about a step or an undo that has sent an unrepeatable change, and whose goal does not hold.
 ---@param step table
 ---@param failure any  of the attempt that has just lost a reply
@@ -156,7 +162,7 @@ function continuation.decide(step, failure)
     or not facts.has_reads))
   -- A deletion in doubt is for what the step had read. That may be gone, and something newer may have its name.
   local unfinished = answer == "retry" and not question.has_failed and log.calls[log.unfinished]
-  if unfinished and unfinished.called:find("[.:]delete") and has_reads(step, log, log.unfinished) then
+  if unfinished and deletes_known_object(unfinished.called) and has_reads(step, log, log.unfinished) then
     position.resends = "always"
   end
   return position
@@ -326,7 +332,8 @@ local function position_after_repeatable(step)
   step.was_reverted = decision_facts.reverter(journal, step.path) ~= nil
   if not step.was_reverted and has_deleted(step, log) and has_reads(step, log, #log.calls) then
     local position, last = position_in(step, log, false, true), log.calls[#log.calls]
-    position.resends = last.called:find("[.:]delete") and not call_log.has_succeeded(last) and "always" or nil
+    local is_resent = deletes_known_object(last.called) and not call_log.has_succeeded(last)
+    position.resends = is_resent and "always" or nil
     return position
   end
   if options.done or run.is_edited then return nil end

@@ -104,6 +104,14 @@ function function_reads.can_prove(name)
   return action == "mkdir" or action == "delete" or action == "write" and file_effects.writes_content(name)
 end
 
+--- True if a repetition of this deletion cannot hit something newer of the same name. A container and a Kubernetes
+--- object have an id, and a path is read again before it is changed (stale_reads.lua).
+---@param called string
+---@return boolean
+function function_reads.deletes_known_object(called)
+  return called == "Container:delete" or called == "Object:delete" or file_effects.of(called).action == "delete"
+end
+
 --- True if the file is as this change would leave it.
 ---@param name string
 ---@param arguments table

@@ -56,8 +56,8 @@ function lost_variables.refuse(undos, answer)
   local way_on = text.any(undos, function(undo) return undo.frame.forbid_skips end) and ""
     or "\nTo roll back the rest now, and leave these undos pending: " .. command.line(without)
   run.abort(native.new_error("procedure.refused", "variables of the run cannot be restored here, so nothing was undone:"
-    .. text.listing(lines, MOST_NAMED) .. way_on .. "\nOtherwise roll back as the user and on the machine that began"
-    .. " the run, or set the values in the script and add --edited",
+    .. text.listing(lines, MOST_NAMED) .. way_on .. "\nThe machine that began the run may have the values. Otherwise"
+    .. " write these undos without the variables, and add --edited",
     { detail = { internal = { hints = { advice = "", says_nothing_done = true } } } }))
 end
 

@@ -149,7 +149,7 @@ local function ask(change, step, timeout)
   if foreign then keeper.with_own_login(change.note, native.internal("inventory/chosen").find(foreign.host or "")) end
   -- Each account of a host has its own commands.
   local is_same_account = foreign and (first_user and first_user == change.note.user
-    or run.fetched.is_own_account(foreign.host, change.note.as_user))
+    or run.fetched.is_own_account(foreign, change.note.as_user))
   local is_fenced = is_same_account and keeper.claim and (native.is_plan() or keeper.claim(change.note))
   local ok, answer = raw_pcall(frames.reading, await, keeper, change.note, step, timeout)
   if foreign and not is_fenced and ok and answer.state == "never_began" then

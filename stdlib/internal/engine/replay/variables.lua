@@ -117,10 +117,9 @@ function variables.begin_restoration(path, roots)
   return self
 end
 
---- Notes the lost variables for a rollback.
+--- Notes the lost variables for a rollback, which may also follow a failure of this process.
 ---@param restoration procedure.Restoration
 local function note_for_rollback(restoration)
-  if not run.rolls_back then return end
   local mark = restoration.mark
   local is_restored = restoration.stored and restoration.position > #restoration.stored
   local lost = text.append({}, is_restored and restoration.conflicts or mark.names or {})

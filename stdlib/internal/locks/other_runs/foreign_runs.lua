@@ -192,8 +192,12 @@ end
 function foreign_runs.plan_refusal(records)
   local plan = not run.resuming and run.mode == "run" and assert(record_setup.own).plan
   return text.first(plan and records or {}, function(record)
-    local other = text.find(record.runs and record.runs.list or {}, plan, "plan")
-    if not other or other.id == run.id then return nil end
+    -- operator/plan_use.lua has asked the journals, which know more.
+    local other = text.first(record.runs and record.runs.list or {}, function(one)
+      local has_journal = not foreign_runs.is_foreign(one) or one.last.copy and record_setup.own.copy
+      return one.last.plan == plan and not has_journal and one
+    end)
+    if not other then return nil end
     local use = ("the saved plan has already run: the record on %s shows that %s has sent an unrepeatable change of it"
       .. " (%s, %s)"):format(record.host, unfinished.name(other), other.is_unfinished and "not finished" or other.state,
       other.last.time)

@@ -43,7 +43,7 @@ function given_up.apply_copy(record)
     if is_open and other.last.copy and other.id ~= run.id and not unfinished.local_folder(other.id) then
       if final_states[other.id] == nil then
         local machine = native.internal("team/machine")
-        final_states[other.id] = machine.try(machine.ask, "final_state", { id = other.id }) or false
+        final_states[other.id] = machine.try_any_version(machine.ask, "final_state", { id = other.id }) or false
       end
       local state = STATES[final_states[other.id]]
       if state ~= nil and not native.is_plan() and (state or not other.ending) then

@@ -25,7 +25,7 @@ local text = native.internal("front/text")
 ---@field is_claimed boolean?  this process has written that it is working there
 ---@field unused_claim { state: string?, blocks: string[], has_failed: boolean? }?  what to restore if no change follows
 ---@field is_outdated boolean?  the file lacks a change of these fields
----@field has_used_plan boolean?  its entries say that the run has sent an unrepeatable change
+---@field written_plan string?  the field `plan` of its last entry
 ---@field is_fenced boolean?  this process has written `fences` there
 ---@field place integer?  of its handle among the held ones
 ---@field latch userdata?  while a fiber writes it
@@ -38,6 +38,8 @@ local HostRecord = {
   fences = {},
   ---@type string?  see others.RecordSetup
   plan = nil,
+  --- True if the run has sent an unrepeatable change, or is about to.
+  has_used_plan = false,
 }
 HostRecord.__index = HostRecord
 
@@ -142,6 +144,12 @@ end
 ---@return boolean
 function HostRecord:has_too_many_subjects() return #self.subjects > MOST_SUBJECTS end
 
+--- True if the last entry does not tell rightly whether the run has used its saved plan.
+---@return boolean
+function HostRecord:lacks_use_of_plan()
+  return self.written_plan ~= (HostRecord.has_used_plan and HostRecord.plan or nil)
+end
+
 --- Until the end of the run, an entry has only the first subject, which tells two applications apart.
 ---@private
 ---@param fields table
@@ -151,7 +159,8 @@ function HostRecord:entry(fields)
   fields.host, fields.time, fields.locks = self.host, os.date("!%Y-%m-%dT%H:%M:%SZ"), self.locks == true
   fields.state, fields.blocks = fields.state or self.state, self.blocks[1] and self.blocks
   fields.subjects = self.subjects[1] and (fields.has_all_subjects and self.subjects or { self.subjects[1] })
-  fields.plan = self.has_used_plan and HostRecord.plan or nil
+  fields.plan = HostRecord.has_used_plan and HostRecord.plan or nil
+  self.written_plan = fields.plan
   self.is_outdated = nil
   notes.host_record(self.key):append { key = self.key, host = self.host, account = self.account,
     login = self.login, state = self.state, blocks = fields.blocks, locks = self.locks }

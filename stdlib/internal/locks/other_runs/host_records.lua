@@ -145,7 +145,11 @@ local function find_later_runs(is_automatic)
   HostRecord.in_parallel(records, function(record)
     record.is_claimed = nil
     -- A takeover from the outdated copy has to see this process, whichever hosts it changes.
-    if has_left_copy and record.state then record:write(nil, SHORT_WAIT) end
+    if has_left_copy then
+      if not by_key[record.key] then add(record) end
+      record.state = record.state or "working"
+      record:write(nil, SHORT_WAIT)
+    end
     failures[record] = record:read(is_automatic and SHORT_WAIT or nil)
   end)
   local refusal = foreign_runs.refusal(records)
@@ -157,8 +161,9 @@ end
 --- Without a copy, only the hosts know whether another machine has used the plan. The first change may be elsewhere.
 ---@return table?  the error, if one has
 local function find_use_of_plan()
+  if next(is_exempt) then return nil end
   local names = text.append({}, text.keys(run.targets), native.internal("locks/other_runs/unfinished").MOST_ASKED)
-  local records = text.map(names, function(name) return not is_exempt[name] and host_records.of_host(name) end)
+  local records = text.map(names, function(name) return host_records.of_host(name) end)
   HostRecord.in_parallel(records, function(record) record:read(SHORT_WAIT) end)
   return foreign_runs.plan_refusal(records)
 end
@@ -282,9 +287,9 @@ local function check_host(record, blocks, change, is_reachable)
   local lacks_block = text.any(blocks, function(block) return not text.find(record.blocks, block) end)
   -- If the run is killed, its first subject shows to which application its block belongs.
   local lacks_subject = blocks[1] and record.subjects[1] and not had_subject
-  local lacks_plan = HostRecord.plan and change.is_unrepeatable and not record.has_used_plan
-  local is_written = record.is_claimed and locks == record.locks and not (lacks_block or lacks_subject or lacks_plan)
-  record.has_used_plan = record.has_used_plan or lacks_plan
+  HostRecord.has_used_plan = HostRecord.has_used_plan or change.is_unrepeatable
+  local is_written = record.is_claimed and locks == record.locks
+    and not (lacks_block or lacks_subject or record:lacks_use_of_plan())
   local latch = native.latch()
   record.latch, record.locks = latch, locks
   local ok, failure = native.pcall(host_records.as_first_check, record, function()
@@ -329,17 +334,16 @@ end
 local function before_change(name, handle, ...)
   local step = native.step_path()
   if not step or step_kind.is_cleanup(step) or run.mode == "settle" or run.aborted then return end
+  local options_at = native.internal("ssh/default_user").OPTIONS_AT[name:match("^Host:(.*)") or ""]
+  local is_on_host = options_at and connections[handle] and logins.is_open(handle)
+  local options = is_on_host and select(options_at, ...)
+  options = type(options) == "table" and options or {}
+  local is_alone = is_on_host and forbids_further_commands(name, options, (...))
+  if is_alone then is_exempt[logins.name_of(handle)] = true end
   check_first_change()
   if native.is_plan() then return end
   local change = own_work.note(step, name, handle, ...)
-  local options_at = native.internal("ssh/default_user").OPTIONS_AT[name:match("^Host:(.*)") or ""]
-  if not options_at or not connections[handle] or not logins.is_open(handle) then return end
-  local options = select(options_at, ...)
-  options = type(options) == "table" and options or {}
-  if forbids_further_commands(name, options, (...)) then
-    is_exempt[logins.name_of(handle)] = true
-    return
-  end
+  if not is_on_host or is_alone then return end
   local account, given = rawget(options, "as_user"), rawget(options, "timeout")
   local record = record_of(handle, type(account) == "string" and account or nil)
   record.password = rawget(options, "as_user_password")
@@ -413,14 +417,13 @@ function host_records.finish(state)
   local needs_history = state == "rolled back" or run.resuming or held.has_replaced or HostRecord.plan
   local history = needs_history and not run.shard and native.internal("journal/run").read(native.run_folder(), 0)
   local has_remains = state == "rolled back" and history and history:remains()[1] ~= nil or nil
-  local has_used_plan = HostRecord.plan and history and history:unrepeatable_change() ~= nil
+  if history then HostRecord.has_used_plan = history:unrepeatable_change() ~= nil end
   local has_all, failures = state == "ended" and not run.shard and own_work.has_known_subjects(), {}
   HostRecord.in_parallel(host_records.known(nil), function(record)
     if not run.shard and record.runs and record.runs.list[2] then
       native.internal("locks/other_runs/given_up").end_in(record)
     end
     if record.unused_claim then record:withdraw(SHORT_WAIT) end
-    record.has_used_plan = record.has_used_plan or has_used_plan
     local failure = record.state and record:write { state = state, has_remains = has_remains,
       has_all_subjects = has_all and not record:has_too_many_subjects() or nil }
     failures[record.host] = failure and NO_ANSWER[failure.code] and failure or failures[record.host]
@@ -439,8 +442,12 @@ function host_records.flush(has_failed)
   -- A run without a change can be neither resumed nor abandoned.
   local is_void = has_failed and not run.resuming and not native.owed_cleanups()[1]
     and not text.find(native.recorded_steps(""), true, "changed")
+  -- The gate may have refused the change that was announced, and a change of a database was not announced.
+  if HostRecord.plan and has_failed and not run.shard then
+    HostRecord.has_used_plan = native.internal("journal/run").read(native.run_folder(), 0):unrepeatable_change() ~= nil
+  end
   local unwritten = records_with(function(record)
-    local has_new_state = record.is_outdated or is_void and record.state == "working"
+    local has_new_state = record.is_outdated or record:lacks_use_of_plan() or is_void and record.state == "working"
     return record.unused_claim or record.state and has_new_state
   end)
   HostRecord.in_parallel(unwritten, function(record)
@@ -449,16 +456,18 @@ function host_records.flush(has_failed)
   end)
 end
 
---- True if this login finds the entries of the run on that host, so that it has the account of the first machine.
----@param host string?
+--- True if this login finds an entry of the process that has recorded the change, and so has the same account.
+---@param history history.Run
+---@param change table
 ---@param account string?
 ---@return boolean
-local function is_own_account(host, account)
-  return text.any(by_host[host or ""] or {}, function(record)
+local function is_own_account(history, change, account)
+  local session = record_setup.session_at(history, change.record)
+  return text.any(by_host[change.host or ""] or {}, function(record)
     if record.account ~= account then return false end
     if not record.runs then record:read(SHORT_WAIT) end
     return text.any(record.runs and record.runs.reading.entries or {}, function(entry)
-      return entry.run == run.id and not entry.is_taken_over
+      return entry.run == run.id and entry.session == session
     end)
   end)
 end
@@ -467,14 +476,10 @@ end
 ---@param history history.Run
 ---@return string[]
 local function fences_of(history)
-  return text.map(history.sessions, function(session, number)
-    local next_first = (history.sessions[number + 1] or session).first.n
-    local has_open_change = text.any(text.keys(run.fetched.changes), function(id)
-      local change = run.fetched.changes[id]
-      return not change.answered and change.record > session.first.n and change.record < next_first
-    end)
-    return has_open_change and record_file.fence_of(history.id, record_setup.session_of(session))
-  end)
+  return text.unique(text.map(history.changes, function(change)
+    local is_open = run.fetched.changes[change.id] and not change.answered
+    return is_open and record_file.fence_of(history.id, record_setup.session_at(history, change.record))
+  end))
 end
 
 --- Call it when the journal is open.
@@ -495,8 +500,10 @@ function host_records.begin(setup, history)
   held.has_host_records = true
   if not history or native.is_plan() then return end
   has_left_copy = history.start.copy ~= nil and not setup.copy
+  HostRecord.has_used_plan = history:unrepeatable_change() ~= nil
   if not run.fetched then return end
-  HostRecord.fences, run.fetched.is_own_account = fences_of(history), is_own_account
+  HostRecord.fences = fences_of(history)
+  function run.fetched.is_own_account(change, account) return is_own_account(history, change, account) end
 end
 
 points.plug("locks/other_runs/host_records", {

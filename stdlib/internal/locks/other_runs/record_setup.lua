@@ -51,6 +51,15 @@ end
 ---@return string
 function record_setup.session_of(session) return native.sha256(session.first.n .. " " .. session.first.t):sub(1, 8) end
 
+--- The same for the process that has written this record.
+---@param history history.Run
+---@param record integer
+---@return string
+function record_setup.session_at(history, record)
+  local earlier = text.map(history.sessions, function(session) return session.first.n <= record and session end)
+  return record_setup.session_of(earlier[#earlier])
+end
+
 --- Call it when the run has its id.
 ---@param definition { name: string, summary: string }
 ---@param history history.Run?  nil in a shard

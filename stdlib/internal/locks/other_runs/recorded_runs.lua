@@ -23,7 +23,6 @@ local MOST_DROPPED = 200
 ---@field subjects string[]
 ---@field has_all_subjects boolean
 ---@field is_unfinished boolean
----@field plan string?  that it has used
 ---@field by_host table<string, others.Entry>  it may have several names for this machine
 
 ---@class others.RecordedRuns
@@ -74,7 +73,6 @@ function recorded_runs.of(reading)
     end
     if not entry.ended_by then
       one.last, one.last_position, one.by_host[entry.host] = entry, position, entry
-      one.plan = entry.plan or one.plan
       if entry.begins or not one.last_begin then
         one.last_begin, one.begin_position, one.ending = entry, position, nil
       end

@@ -11,10 +11,11 @@ local hosts_out = {}
 ---@param out string[]  the hosts that are out already
 ---@param cause string  a sentence: why they are
 ---@param skips string[]  the hosts without which the first of them has its turn next
-function hosts_out.confirm(block, out, cause, skips)
+---@param occasion string?  the answer holds only for it
+function hosts_out.confirm(block, out, cause, skips, occasion)
   local safe_way = skips[1] and not block.frame.forbid_skips
     and ("To finish %s first, and the others with a further resume: %s\n"):format(out[1], answers.line_without(skips))
-  doubt.ask("serial", { path = block.path, name = out[1], subject = out[2] and table.concat(out, ", "),
+  doubt.ask("serial", { path = block.path, name = out[1], subject = occasion or out[2] and table.concat(out, ", "),
     text = ('%s With "%s", more hosts would be out than `serial` allows.\n%s'):format(cause, block.path,
       safe_way or ""),
     choices = { "continue" }, in_tests = "continue" })

@@ -73,7 +73,7 @@ return function(definition, p, request, fleet_options)
     run.id = native.run_folder().id
     if copy or is_moved then native.internal("team/machine").store(native.run_folder()) end
   end, locks.of_procedure(definition, p))
-  if held.check_plan then held.check_plan(run.id) end
+  if held.check_plan and definition.makes_changes then held.check_plan(run.id) end
   function registry.on_use(library) native.append("library", native.internal("library/files").identity(library)) end
   inputs.begin(request)
   doubt.record_given()
