@@ -3,7 +3,7 @@ local native = ...
 
 --- What an entry of the plan is about, so that the page need not read its text.
 ---@class plan.EntryNote
----@field kind "assumed"|"directory"|"download"|"stale value"|"unchecked"|"unmet"
+---@field kind "assumed"|"batches"|"cursor"|"directory"|"download"|"stale value"|"unchecked"|"unmet"
 ---@field reason string?  of the unknown, if a check or a value is "unchecked"
 ---@field replaces boolean?  a "download" replaces a file
 

@@ -76,7 +76,7 @@ for _, entry in ipairs {
     "go forward: resume the run if it is unfinished, or repair its targets with a new run or by hand" },
   { "procedure.skipped", "the result of an item that the operator has left out with --skip-host",
     "{resume} the run when the host is back" },
-  { "procedure.paused", "the run has ended between two steps, because of `opshost pause`", "{resume} it" },
+  { "procedure.paused", "the run has ended between two steps or batches, because of `opshost pause`", "{resume} it" },
   { "script.site", "site.lua or a copy of a settings file is invalid",
     "edit the file in the message, then run `opshost check` on its directory" },
   { "procedure.failed", "the procedure found a problem", "repair the problem in the message, then {resume}" },
@@ -668,6 +668,7 @@ method { "allow_beside",
   doc = "From here on, let these procedures use the run's hosts without --if-locked, also while the run waits at a"
     .. " terminal. All others stay locked out",
   run = function(procedures) native.internal("locks/locks").allow_beside(procedures) end }
+native.internal("ctx/batches_method")(module, method)
 native.internal("ctx/people_methods")(module, method)
 method { "last",
   params = { { "name", "string", "the procedure" }, { "options", "LastOptions?", "which runs count" } },

@@ -12,6 +12,7 @@
 #include "host/runtime/journal/run_journal.hpp"
 #include "host/runtime/journal/subject_host.hpp"
 #include "host/runtime/natives/declared.hpp"
+#include "host/runtime/plan/batch_form.hpp"
 #include "host/runtime/plan/checkouts.hpp"
 #include "host/runtime/plan/downloads.hpp"
 #include "host/runtime/plan/made_diffs.hpp"
@@ -150,6 +151,7 @@ Any saved_plan_table(const std::string& path) {
     const auto* diff = change.field("diff");
     return present_fields({{"diff", diff == nullptr ? Value() : *diff},
                            {"text", whole_call_text(text_field(change, "function"), arguments, "")},
+                           {"in_batches", change.field(gate::batch_form::kField) != nullptr},
                            {"subject", shown("subject")},
                            {"path", shown("path")},
                            {"file", shown("file")},

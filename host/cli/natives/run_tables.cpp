@@ -11,6 +11,7 @@
 #include "host/runtime/journal/fleet/shard_journal.hpp"
 #include "host/runtime/journal/identity.hpp"
 #include "host/runtime/journal/notes.hpp"
+#include "host/runtime/journal/run_journal.hpp"
 #include "host/runtime/journal/run_state.hpp"
 #include "host/runtime/journal/store/condensed.hpp"
 #include "host/runtime/journal/store/last_run.hpp"
@@ -111,12 +112,16 @@ Value step_table(const journal::History& history, const journal::Step& step) {
                          {"is_coordinator", journal::is_coordinator_step(history, step.path)}});
 }
 
-Any read_run_table(const Any& table, std::optional<std::size_t> last_of_script) {
+Any read_run_table(const Any& table, std::optional<std::size_t> last_of_script, const lua::Context* context) {
   const auto folder = folder_of(table);
   journal::History history;
   ValueList records;
   std::map<journal::ChangeId, std::string> answered_at;
-  for (const auto& record : journal::records_with_shards(folder)) {
+  // Only `show` and the reports list the finished batches of a run.
+  const bool is_own = context->run != nullptr && context->run->folder().path == folder.path;
+  const auto read =
+      is_own || last_of_script == 0U ? journal::records_with_shards_for_resume : journal::records_with_shards;
+  for (const auto& record : read(folder)) {
     if (record.kind == "start" || record.kind == "session") journal::refuse_newer(folder, record);
     history.apply(record);
     if (record.kind == "outcome") answered_at[record.count("id")] = record.time;

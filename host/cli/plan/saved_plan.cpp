@@ -142,7 +142,8 @@ void save_plan_to(const std::string& path, const std::vector<std::string>& words
   const auto* diffs = page.field("diffs")->get_if<ValueMap>();
   const gate::PageNotes notes{.diffs = diffs == nullptr ? ValueMap() : *diffs,
                               .withheld = text_list_field(page, "withheld"),
-                              .clock = page.field("clock") == nullptr ? Value() : *page.field("clock")};
+                              .clock = page.field("clock") == nullptr ? Value() : *page.field("clock"),
+                              .batches = text_list_field(page, "batches")};
   const auto inputs = plan.about().is_script ? Value() : call_front_end(runtime, "inputs/of_plan", {});
   const auto command = call_front_end(runtime, "plan/saved_command",
                                       {present_fields({{"words", text_list(words)},
@@ -167,7 +168,10 @@ void save_plan_to(const std::string& path, const std::vector<std::string>& words
   }
   if (saved.has_times)
     text += "A time in a change matches the planned time, or the time at the same distance from the run's clock.\n";
-  if (!plan.unknowns().empty())
+  if (!notes.batches.empty())
+    text += "It allows any number of batches, in which only numbers and bound values differ from the first.\n";
+  // The further batches of a step are one of the unknowns.
+  if (plan.unknowns().size() > notes.batches.size())
     text += "This plan is incomplete: if the run has a change that could not be planned, it stops there.\n";
   if (!plan.stale_reads().empty())
     text += "Some changes depend on the results of earlier ones. If they differ in the run, it stops there.\n";

@@ -113,6 +113,7 @@ std::string call_text(const CallInFlight& call) {
 
 std::string running_text(const Part& step) {
   auto now = step.seen.empty() ? call_text(step.call) : "waits; last seen: " + step.seen;
+  if (!step.progress.empty()) now = step.progress + (now.empty() ? "" : "; ") + now;
   if (step.attempts < 2) return now;
   return "attempt " + std::to_string(step.attempts) + (step.error.empty() ? "" : ", after: " + step.error) +
          (now.empty() ? "" : "; ") + now;

@@ -130,6 +130,10 @@ void Progress::keep_step(const std::string& path, const std::string& state) { tr
 
 void Progress::see_step(const std::string& path, const std::string& seen) { tree_.see(path, seen); }
 
+void Progress::show_progress(const std::string& path, const std::string& text) {
+  if (auto* step = tree_.step_at(path)) step->progress = text;
+}
+
 void Progress::end() {
   timer_.cancel();
   if (area_ == nullptr) return;

@@ -37,6 +37,7 @@ class Progress final : public lua::RunObserver {
   void end_group(const std::string& path, Ending ending, const std::string& error) override;
   void keep_step(const std::string& path, const std::string& state) override;
   void see_step(const std::string& path, const std::string& seen) override;
+  void show_progress(const std::string& path, const std::string& text) override;
   /// Removes the drawing for good. The tree is complete then.
   void end();
 

@@ -170,6 +170,7 @@ void RunTree::leave(Part& part, State state, TimePoint now) {
   part.ended = now;
   part.call = {};
   part.seen.clear();
+  part.progress.clear();
   const auto in_fiber = by_fiber_.find(part.fiber);
   if (in_fiber == by_fiber_.end() || in_fiber->second != &part) return;
   if (part.parent != nullptr && part.parent->fiber == part.fiber) {

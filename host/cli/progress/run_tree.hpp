@@ -63,9 +63,10 @@ struct Part {
   std::size_t attempts = 0;
   std::uint64_t fiber = 0;  ///< in which it runs
   CallInFlight call;
-  std::string seen;   ///< what `done` or `verify` saw while the step waits for its goal
-  std::string error;  ///< the first line of its error
-  std::string by;     ///< skipped: who said so
+  std::string seen;      ///< what `done` or `verify` saw while the step waits for its goal
+  std::string progress;  ///< of ctx:batches: its cursor and its rate
+  std::string error;     ///< the first line of its error
+  std::string by;        ///< skipped: who said so
   Part* parent = nullptr;
   std::vector<std::unique_ptr<Part>> parts;
 

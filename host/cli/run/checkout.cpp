@@ -13,6 +13,7 @@
 #include "host/runtime/journal/copy/fetch.hpp"
 #include "host/runtime/journal/fleet/shard_journal.hpp"
 #include "host/runtime/journal/run_start.hpp"
+#include "host/runtime/journal/store/passed_batches.hpp"
 #include "host/runtime/log/log.hpp"
 #include "host/runtime/lua/source/manifests.hpp"
 
@@ -169,7 +170,7 @@ std::optional<Move> found_move(const Workspace& workspace, const SessionOptions&
 
 std::vector<Move> recorded_moves(const journal::RunFolder& run) {
   std::vector<Move> moves;
-  for (const auto& record : journal::read_records(run)) {
+  for (const auto& record : journal::read_records_for_resume(run)) {
     const auto* setup = record.kind == "session" ? record.field("setup") : nullptr;
     const auto* move = setup == nullptr ? nullptr : setup->field("move");
     if (move != nullptr) moves.push_back({journal::bytes_field(*move, "from"), journal::bytes_field(*move, "to")});

@@ -12,6 +12,7 @@
 #include "host/runtime/journal/fleet/shard_journal.hpp"
 #include "host/runtime/journal/notes.hpp"
 #include "host/runtime/journal/run_state.hpp"
+#include "host/runtime/journal/store/passed_batches.hpp"
 #include "host/runtime/journal/store/run_summary.hpp"
 #include "host/runtime/terminal/output.hpp"
 
@@ -171,7 +172,7 @@ ValueList not_restored(RunJournal& run) {
 
 /// True if a person has changed something at the prompt of a failed step. No rollback takes that back.
 bool has_typed_changes(RunJournal& run) {
-  return std::ranges::any_of(journal::read_records(run.folder()), [&run](const journal::Record& record) {
+  return std::ranges::any_of(journal::read_records_for_resume(run.folder()), [&run](const journal::Record& record) {
     if (!is_typed(record)) return false;
     const auto* change = run.history().change(record.count("id"));
     return record.kind == "shell" || (change != nullptr && change->sent());

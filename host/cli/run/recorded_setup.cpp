@@ -14,6 +14,7 @@
 #include "host/runtime/declare/resumed_inventory.hpp"
 #include "host/runtime/declare/sudo_choice.hpp"
 #include "host/runtime/journal/run_start.hpp"
+#include "host/runtime/journal/store/passed_batches.hpp"
 #include "host/runtime/log/log.hpp"
 #include "host/runtime/lua/source/manifests.hpp"
 
@@ -78,7 +79,7 @@ std::string sources_in(const Checkout& checkout, const std::string& sources) {
 journal::Record record_with_hosts(journal::RunJournal& run) {
   auto latest = *run.history().start();
   if (latest.field("inventory") == nullptr) return latest;
-  for (auto& record : journal::read_records(run.folder())) {
+  for (auto& record : journal::read_records_for_resume(run.folder())) {
     if (record.kind == "session" && record.field("hosts") != nullptr) latest = std::move(record);
   }
   return latest;
@@ -130,7 +131,7 @@ SessionOptions with_recorded_setup(SessionOptions given, const journal::RunFolde
   Value setup;
   std::string password;
   Paths guessed;
-  for (const auto& record : journal::read_records(run)) {
+  for (const auto& record : journal::read_records_for_resume(run)) {
     const bool begins_process = record.kind == "start" || record.kind == "session";
     if (const auto* field = record.field("setup"); begins_process && field != nullptr) {
       setup = journal::from_journal_form(*field);
@@ -174,7 +175,7 @@ ValueList files_before_refusals(const journal::RunFolder& run) {
   ValueList in_force;
   ValueList of_process;
   bool is_refused = false;
-  for (const auto& record : journal::read_records(run)) {
+  for (const auto& record : journal::read_records_for_resume(run)) {
     if (record.kind == "start" || record.kind == "session") {
       if (!std::exchange(is_refused, false)) in_force = of_process;
       of_process = list_in(record.field("files"));

@@ -15,6 +15,7 @@ struct Note {
 };
 
 inline constexpr Note kScriptFact{"fact", "script_fact", ""};
+inline constexpr Note kBatchCursor{"fact", "batch_cursor", "cursor of "};
 inline constexpr Note kComparison{"fact", "comparison", "result of the last comparison"};
 inline constexpr Note kForeignBlocks{"fact", "foreign_blocks", "blocks of foreign runs"};
 inline constexpr Note kHandlersLeftDue{"fact", "handlers_left_due", "handlers left due"};

@@ -12,6 +12,7 @@
 #include "host/runtime/base/secrets/without_credentials.hpp"
 #include "host/runtime/base/text/json_text.hpp"
 #include "host/runtime/journal/records.hpp"
+#include "host/runtime/plan/batch_form.hpp"
 #include "host/runtime/plan/signed_form.hpp"
 #include "host/runtime/plan/text_parts.hpp"
 
@@ -34,7 +35,7 @@ Value unknown_mark(const std::vector<std::string>& names) {
 }  // namespace
 
 Value PlannedForm::form_of_text(const std::string& text, Shown shown) {
-  const auto found = texts_.find_in(text, differing_);
+  auto found = texts_.find_in(text, differing_);
   for (const auto& name : found.names) open_.insert(without_credentials(redact(name, TextKind::stored)));
   const auto safe = redact(text, TextKind::stored);
   const bool is_shown = shown == Shown::clear || (shown == Shown::careful && may_be_shown(safe));
@@ -50,8 +51,14 @@ Value PlannedForm::form_of_text(const std::string& text, Shown shown) {
     }
     return parts;
   };
+  const bool has_any_numbers = is_in_batches_ && shown != Shown::clear;
+  if (has_any_numbers) {
+    for (auto& part : found.parts) part = batch_form::text(part);
+    if (found.names.empty()) return is_plain(text) ? Value(found.parts.front()) : text_digest(found.parts.front());
+  }
   // A secret may begin before an unknown value and end in it. Only kTextParts allows for that.
-  const bool may_have_times = (found.names.empty() || safe == text) && !std::ranges::contains(differing_, text);
+  const bool may_have_times =
+      !has_any_numbers && (found.names.empty() || safe == text) && !std::ranges::contains(differing_, text);
   if (auto timed = may_have_times ? texts_.find_with_times(safe, !is_shown) : std::nullopt) {
     has_times_ = true;
     return ValueMap{{std::string(kTimedText),
@@ -118,7 +125,8 @@ Value PlannedForm::document(const std::string& text) { return form_of_text(text,
 
 ValueList PlannedForm::arguments(const std::string& function, const ValueList& arguments) {
   ValueList form;
-  const auto given = without_empty_options(arguments);
+  auto given = without_empty_options(arguments);
+  if (is_in_batches_) given = batch_form::planned_arguments(function, std::move(given));
   // z:set("/app/password", VALUE): the word for credentials stands before the secret.
   bool is_doubtful = is_sensitive_;
   const auto masked = with_inputs_replaced(function, given, [](const std::string&, CallInput) { return Value(); });

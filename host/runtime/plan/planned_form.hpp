@@ -18,8 +18,10 @@ namespace opshost::gate {
 class PlannedForm {
  public:
   /// `differing`: as in Plan::Change. `sensitive`: its texts and numbers are kept as their SHA-256.
-  PlannedForm(const TextsOfRun& texts, const std::vector<std::string>& differing, bool sensitive)
-      : texts_(texts), differing_(differing), is_sensitive_(sensitive) {}
+  /// `in_batches`: its arguments and documents get the form of batch_form.hpp.
+  PlannedForm(const TextsOfRun& texts, const std::vector<std::string>& differing, bool sensitive,
+              bool in_batches = false)
+      : texts_(texts), differing_(differing), is_sensitive_(sensitive), is_in_batches_(in_batches) {}
 
   /// The name of a machine, a container: readable.
   Value name(const std::string& text);
@@ -47,6 +49,7 @@ class PlannedForm {
   const TextsOfRun& texts_;
   const std::vector<std::string>& differing_;
   bool is_sensitive_;
+  bool is_in_batches_;
   bool has_times_ = false;
   std::set<std::string> open_;
 };

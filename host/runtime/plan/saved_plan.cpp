@@ -12,6 +12,7 @@
 #include "host/runtime/base/text/json_parse.hpp"
 #include "host/runtime/base/text/json_text.hpp"
 #include "host/runtime/journal/records.hpp"
+#include "host/runtime/plan/batch_form.hpp"
 #include "host/runtime/plan/planned_form.hpp"
 #include "host/runtime/plan/signed_form.hpp"
 #include "host/runtime/plan/text_parts.hpp"
@@ -26,6 +27,7 @@ class Saver {
       : plan_(plan),
         texts_(unknowns, plan.differing(), PlanClock(notes.clock)),
         withheld_(notes.withheld),
+        batches_(notes.batches),
         diffs_(notes.diffs.begin(), notes.diffs.end()) {}
 
   [[nodiscard]] bool has_withheld(const std::string& text) const {
@@ -79,6 +81,15 @@ class Saver {
     return safe;
   }
 
+  [[nodiscard]] bool contains_withheld(const Value& value) const {
+    if (const auto* list = value.get_if<ValueList>())
+      return std::ranges::any_of(*list, [this](const Value& element) { return contains_withheld(element); });
+    if (const auto* map = value.get_if<ValueMap>())
+      return std::ranges::any_of(*map, [this](const auto& field) { return contains_withheld(field.second); });
+    const auto* text = value.get_if<std::string>();
+    return text != nullptr && has_withheld(*text);
+  }
+
   /// Replaces the texts that have the value of a withheld parameter by their digests.
   void withhold(Value& form, bool is_part = false) const {
     if (const auto* text = form.get_if<std::string>(); text != nullptr && has_withheld(*text)) {
@@ -106,26 +117,33 @@ class Saver {
   }
 
   ValueMap document_of(const Plan::Change& change) {
-    PlannedForm form(texts_, change.differing, change.sensitive);
+    const bool in_batches = std::ranges::contains(batches_, change.step);
+    // Without its numbers, withhold() would not find the value.
+    const bool is_sensitive = change.sensitive || (in_batches && contains_withheld(change.arguments));
+    PlannedForm form(texts_, change.differing, is_sensitive, in_batches);
     const auto& [subject, content, file, sha256] = change.compared;
     const auto& where = subject.empty() ? change.subject : subject;
     // The address of a web hook is a secret by itself.
     const bool is_secret_address = where.starts_with("web server") && recorded_line(where) != where;
+    // A place that only the run knows is named after an argument, which tells the same.
+    const bool has_no_unknown = texts_.find_in(change.path, change.differing).names.empty();
+    const bool is_known_path = has_no_unknown && !texts_.find_with_times(change.path, false);
+    const auto target = in_batches && has_no_unknown ? batch_form::subject(where, change.path) : where;
     ValueMap fields{{"number", static_cast<std::int64_t>(change.number)},
                     {"says", safe_line(change.words().text)},
                     {"function", change.function},
                     {"effect", effect_name(change.effect)},
-                    {"subject", is_secret_address ? form.document(where) : form.name(where)}};
-    // A place that only the run knows is named after an argument, which tells the same.
-    const bool is_known_path =
-        texts_.find_in(change.path, change.differing).names.empty() && !texts_.find_with_times(change.path, false);
-    if (!change.path.empty() && is_known_path && !is_secret_address)
-      fields.emplace_back("path", journal::bytes_form(signed_path(change.subject, change.path)));
+                    {"subject", is_secret_address ? form.document(target) : form.name(target)}};
+    if (!change.path.empty() && is_known_path && !is_secret_address) {
+      const auto path = signed_path(change.subject, change.path);
+      fields.emplace_back("path", journal::bytes_form(in_batches ? batch_form::text(path) : path));
+    }
+    if (in_batches) fields.emplace_back(batch_form::kField, true);
     fields.emplace_back("arguments", form.arguments(change.function, change.arguments));
     withhold(fields.back().second);
     if (!content.empty()) fields.emplace_back("content", form.document(content));
     if (!file.empty()) fields.emplace_back("file", sha256.empty() ? form.unknown("content of " + file) : Value(sha256));
-    add_diff(fields, change.number, !form.open().empty() || form.has_times());
+    add_diff(fields, change.number, in_batches || !form.open().empty() || form.has_times());
     has_times_ = has_times_ || form.has_times();
     if (!change.step.empty()) fields.emplace_back("step", journal::bytes_form(redact(change.step, TextKind::stored)));
     fields.emplace_back("at", change.at);
@@ -153,6 +171,7 @@ class Saver {
   const Plan& plan_;
   TextsOfRun texts_;
   const std::vector<std::string>& withheld_;
+  const std::vector<std::string>& batches_;
   std::map<std::string, Value> diffs_;
   std::map<ChangeNumbers, std::size_t> first_behind_;  ///< list of `comes_after` -> the first change that has it
   std::vector<std::string> open_;

@@ -38,6 +38,7 @@ struct PageNotes {
   ValueMap diffs{};                     ///< the field `diff` by the number of its change
   std::vector<std::string> withheld{};  ///< the values of parameters that may be secrets
   Value clock{};                        ///< for PlanClock
+  std::vector<std::string> batches{};   ///< the paths of the steps of ctx:batches that have a change
 };
 
 /// `page`: the rows of the plan for a person to read; they must not show secrets.

@@ -10,6 +10,7 @@
 #include "host/runtime/journal/history.hpp"
 #include "host/runtime/journal/records.hpp"
 #include "host/runtime/journal/run_start.hpp"
+#include "host/runtime/plan/batch_form.hpp"
 #include "host/runtime/plan/checkouts.hpp"
 #include "host/runtime/plan/departure.hpp"
 #include "host/runtime/plan/made_diffs.hpp"
@@ -35,6 +36,10 @@ bool flag_in(const Value& document, std::string_view name) {
   const auto* field = document.field(name);
   const auto* flag = field == nullptr ? nullptr : field->get_if<bool>();
   return flag != nullptr && *flag;
+}
+
+bool is_of_batch(const Value& document, std::size_t change) {
+  return flag_in(list_in(document, "changes")[change], batch_form::kField);
 }
 
 /// A place that only the run knows has none.
@@ -172,9 +177,11 @@ std::string SignedPlan::difference_of_run() const {
 }
 
 bool SignedPlan::is_planned(const Planned& planned, const Sent& sent) const {
+  const auto& content = sent.intent.compared.content;
   return planned.function == sent.intent.function && fits(planned.subject, sent.subject) &&
          (planned.path.empty() || planned.path == sent.path) &&
-         fits_or_none(planned.content, sent.intent.compared.content) &&
+         fits_or_none(planned.content,
+                      is_of_batch(document_, planned.number - 1) ? batch_form::text(content) : content) &&
          fits_or_none(planned.file, sent.intent.compared.sha256) && fits(planned.arguments, sent.arguments);
 }
 
@@ -235,7 +242,7 @@ std::optional<std::size_t> SignedPlan::admit(const journal::Intent& intent, cons
   const auto handler = intent.step.substr(0, intent.step.rfind(" ("));
   const bool is_round = !by_step_.contains(intent.step) && open_parts_.contains(handler + " (rounds)");
   const auto step = redact(is_round ? handler : intent.step, TextKind::stored);
-  const Sent sent{
+  Sent sent{
       .intent = intent,
       .step = by_step_.contains(step) || may_also_do(step) ? step : checkouts::planned(step),
       .subject = redact(subject, TextKind::stored),
@@ -243,20 +250,33 @@ std::optional<std::size_t> SignedPlan::admit(const journal::Intent& intent, cons
       .arguments = sent_arguments(intent.arguments, scope == nullptr ? std::vector<std::string>() : scope->filled)};
   begin_attempt(sent.step, scope);
   const auto call = [&] { return departure::change_text(intent, sent.arguments); };
+  const auto own = by_step_.find(sent.step);
+  const bool in_batches = own != by_step_.end() && is_of_batch(document_, own->second.front());
+  // A batch may leave out changes, so any sequence of the planned ones is some number of batches.
+  for (const auto index : in_batches ? own->second : std::vector<std::size_t>()) made_.forget(index);
+  const auto find_planned = [&](Sent candidate) {
+    if (!in_batches) return find(candidate);
+    candidate.path = batch_form::text(candidate.path);
+    candidate.arguments = batch_form::sent_arguments(intent.function, std::move(candidate.arguments));
+    // The subject of a path with an unknown value keeps its numbers.
+    if (auto found = find(candidate)) return found;
+    candidate.subject = batch_form::subject(candidate.subject, redact(intent.path, TextKind::stored));
+    return find(candidate);
+  };
   if (!first_refused_.empty() && !journal::reverts(intent.step) && !journal::is_leave(step)) {
     throw Error("gate.not_planned", "the run has left the plan " + name_ + " at " + first_refused_ + ", so " + call() +
                                         " was not sent either");
   }
-  auto change = find(sent);
+  auto change = in_batches ? find_planned(sent) : find(sent);
   // Paths on other machines stay as they are, also if they begin like the checkout, as /srv/app may.
   const bool is_local = sent.subject.starts_with(kThisMachine);
   if (!change && checkouts::has_moved() && (is_local || !intent.compared.file.empty())) {
     auto arguments = checkouts::planned_value(sent.arguments, is_local ? std::string() : intent.path);
-    change = find({.intent = intent,
-                   .step = sent.step,
-                   .subject = is_local ? checkouts::planned(sent.subject) : sent.subject,
-                   .path = is_local ? checkouts::planned(sent.path) : sent.path,
-                   .arguments = std::move(*arguments.get_if<ValueList>())});
+    change = find_planned({.intent = intent,
+                           .step = sent.step,
+                           .subject = is_local ? checkouts::planned(sent.subject) : sent.subject,
+                           .path = is_local ? checkouts::planned(sent.path) : sent.path,
+                           .arguments = std::move(*arguments.get_if<ValueList>())});
   }
   if (change) {
     check_turn(*change, sent);
@@ -280,6 +300,7 @@ std::optional<std::size_t> SignedPlan::admit(const journal::Intent& intent, cons
                                         "\" make further changes only with unchanged files and parameters, but " +
                                         difference + "; " + call() + " was not sent");
   }
+  if (in_batches) sent.arguments = batch_form::sent_arguments(intent.function, std::move(sent.arguments));
   auto problem = refusal(sent);
   // A procedure itself makes no change outside of its steps: a person typed this one at the prompt of a failed step.
   const bool is_typed = intent.step.empty() && !about_.is_script;

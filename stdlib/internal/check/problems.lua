@@ -282,6 +282,12 @@ function problems.step_in_step(fn, callback)
     .. "a direct call such as host:run"):format(fn.qualified, function_name(callback)) }
 end
 
+---@return check.Finding
+function problems.no_cursor()
+  return { is_mistake = false, text = '"run" of Context:batches has no `return`, so the step ends after its first'
+    .. " batch; return the next cursor, and nil at the end" }
+end
+
 ---@param fn table
 ---@param callback check.Expected
 ---@return check.Finding

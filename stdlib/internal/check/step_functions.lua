@@ -1,5 +1,5 @@
 -- Warns of what the functions of a step must not do: define a step, make a change in a check, or set a variable that a
--- colleague's rollback would lack.
+-- colleague's rollback would lack. It also warns of a batch that returns no cursor.
 -- It extends the parser, and sees only functions that are written in the step's call.
 local native = ...
 
@@ -28,6 +28,7 @@ local rules = native.internal("check/rules")
 ---@field reads table<check.Variable, check.Mention[]?>
 ---@field writes check.Mention[]
 ---@field targets check.Mention[] of the current statement
+---@field returns integer the number of `return` statements so far
 ---@field has_handle boolean? the last list of expressions began with a handle
 ---@field inserts_at integer? the position of the first argument of table.insert
 local Steps = setmetatable({}, Parser)
@@ -36,8 +37,10 @@ Steps.__index = Steps
 --- Method and argument -> whether a resume skips the finished function.
 local FUNCTIONS = { ["step options"] = true, ["step options.run"] = true, ["step options.undo"] = false,
   ["handler step.run"] = true, ["handler step.undo"] = false, ["during state.enter"] = true,
-  ["during state.leave"] = false, ["cleanup fn"] = false, ["fact fn"] = true }
-local DEFINES_STEP = { step = true, handler = true, during = true, group = true, each = true, rolling = true }
+  ["during state.leave"] = false, ["cleanup fn"] = false, ["fact fn"] = true,
+  ["batches options.run"] = true, ["batches options.undo"] = false }
+local DEFINES_STEP = { step = true, batches = true, handler = true, during = true, group = true, each = true,
+  rolling = true }
 
 ---@param expected check.Expected?
 ---@param has_self boolean?
@@ -52,7 +55,11 @@ function Steps:function_body(expected, has_self)
         is_skipped = is_skipped == true }
     end
   end
+  local at, returns = self.at, self.returns
   Parser.function_body(self, expected, has_self)
+  if expected and method == "batches" and expected.path == "options.run" and self.returns == returns then
+    self.findings:suspect("no_cursor", at, {})
+  end
   self.inside = outer
 end
 
@@ -125,6 +132,7 @@ end
 function Steps:statement(tag)
   local outer, targets, at, inside = self.targets, {}, self.at, self.inside
   self.targets, self.has_handle = targets, false
+  if tag == "return" then self.returns = self.returns + 1 end
   Parser.statement(self, tag)
   self.targets = outer
   if not (targets[1] and inside and inside.is_skipped) then return end
@@ -165,7 +173,7 @@ end
 ---@param parser check.StepParser
 ---@param findings check.Scope of the first reading
 return function(parser, findings)
-  parser.findings = findings
+  parser.findings, parser.returns = findings, 0
   parser.reads, parser.writes, parser.has_private_variables = {}, {}, findings.has_private_variables
   setmetatable(parser, Steps)
 end

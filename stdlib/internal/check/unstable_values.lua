@@ -61,7 +61,7 @@ end
 --- With this many arguments, the function only converts a given time.
 local SOURCES = { ["os.date"] = 2, ["os.time"] = 1, ["os.clock"] = math.huge, ["ops.now"] = math.huge,
   ["math.random"] = math.huge }
-local DEFINES_STEPS = set_of "step handler during group each rolling try call cleanup"
+local DEFINES_STEPS = set_of "step batches handler during group each rolling try call cleanup"
 --- The argument of these methods of ctx that a resume runs again.
 local BODIES = { handler = "body", during = "body", guard = "body", group = "fn", each = "fn", rolling = "fn",
   try = "fn" }
@@ -241,7 +241,7 @@ function Flow:function_body(expected, has_self)
   self.is_in_fact, self.returned = is_in_fact or method == "fact" or method == "require", {}
   self.current.has_function = true
   local is_in_step = self.is_in_step
-  self.is_in_step = is_in_step or method == "step"
+  self.is_in_step = is_in_step or method == "step" or method == "batches"
   Parser.function_body(self, expected, has_self)
   self.is_in_step = is_in_step
   if not expected then add(self.flowing, self.returned) end

@@ -61,12 +61,23 @@ local function head(run)
   return lines
 end
 
+---@param run history.Run
 ---@param step table
+---@return string?  of ctx:batches: its last or unfinished batch
+local function batch_of(run, step)
+  local record = notes.batch_cursor(step.path):last_in(run)
+  local position = record and native.stored_value(run.path, record.value)
+  return position and text.join(", ", "at batch " .. position.count + 1,
+    position.cursor ~= nil and "cursor " .. native.short_value(position.cursor))
+end
+
+---@param step table
+---@param batch string?
 ---@return string
-local function state_of(step)
+local function state_of(step, batch)
   local state = step.reopened and "reopened by a clean-up (was " .. step.state .. ")" or step.state
   if step.undone then state = step.state == "done" and "undone" or step.state .. ", then undone" end
-  return text.join(", ", state, Run.step_time(step), step.attempts > 1 and step.attempts .. " attempts",
+  return text.join(", ", state, batch, Run.step_time(step), step.attempts > 1 and step.attempts .. " attempts",
     step.seen and "seen " .. native.seen_text(step.seen[1], 600), step.acted and not step.finished and "run returned",
     step.by and "decided by " .. step.by)
 end
@@ -89,11 +100,17 @@ local function steps(run)
     if group ~= previous and group ~= "" then lines[#lines + 1] = group end
     previous = group
     local title = is_terminal and step.title and " (" .. step.title .. ")" or ""
-    lines[#lines + 1] = indent .. step.parts[#step.parts] .. title .. ": " .. state_of(step)
+    local batch = batch_of(run, step)
+    local omitted = batch and #step.changes - 2 * LAST_CHANGES or 0
+    lines[#lines + 1] = indent .. step.parts[#step.parts] .. title .. ": " .. state_of(step, batch)
     -- The manifests of a fleet's Jobs would bury the changes of its hosts. --json has them.
-    for _, id in ipairs(step.is_coordinator and {} or step.changes) do
-      local change = change_line(run, run.change[id])
-      lines[#lines + 1] = indent .. "  " .. (is_terminal and Run.without_checksums(change) or change)
+    for position, id in ipairs(step.is_coordinator and {} or step.changes) do
+      if omitted < 2 or position <= LAST_CHANGES or position > LAST_CHANGES + omitted then
+        local change = change_line(run, run.change[id])
+        lines[#lines + 1] = indent .. "  " .. (is_terminal and Run.without_checksums(change) or change)
+      elseif position == LAST_CHANGES + 1 then
+        lines[#lines + 1] = ("%s  ... %d further changes, which --json lists"):format(indent, omitted)
+      end
     end
     local last = not step.finished and run.change[step.changes[#step.changes]]
     for _, line in ipairs(last and last_output(last, step.error and step.error.message or "") or {}) do

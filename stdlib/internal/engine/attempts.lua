@@ -142,7 +142,9 @@ local function act(step, position)
   step.s.attempt = step.s.attempt + 1
   step.began = native.now()
   tell(step, "begins")
-  local value = continuation.attempt(step, position, { unguarded = step.is_unguarded }, step.options.run, step.s)
+  local fn, argument = step.options.run, step.s
+  if step.options.batches then fn, argument = native.internal("engine/batches").run, step end
+  local value = continuation.attempt(step, position, { unguarded = step.is_unguarded }, fn, argument)
   return record_with(step, "acted", { path = step.path }, value)
 end
 

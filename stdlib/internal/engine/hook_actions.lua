@@ -45,6 +45,7 @@ local function for_site(options)
   local own = copy_of(options)
   own.is_of_site = true
   own.whole = nil
+  own.batches = nil
   own.repeatable = false
   own.may_continue = nil
   own.trust_done = nil
@@ -65,7 +66,7 @@ function hook_actions.apply(options, entries, about, is_handler)
   if not options.run then file.refuse_action(about.name, "manual task") end
   local context, scope = definitions.context, { uses = file.uses_with(frames.current().uses) }
   local own = action and not is_handler and for_site(options) or copy_of(options)
-  own.for_undo = undo and for_site(options) or options
+  own.for_undo = undo and for_site(options) or options.for_undo or options
   if action then
     function own.run() return frames.marked("is_in_hook", frames.scoped, scope, action, context, about) end
     own.roots = { run = action, done = options.done, verify = options.verify }

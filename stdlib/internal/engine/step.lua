@@ -68,6 +68,8 @@ local function try_to_run(step, record)
     if run.resume_plan then return run.resume_plan.take_on(step, record, start) end
     return start(step, record)
   end
+  -- The new tracker restores what the finished batches have set, which must not count twice.
+  if step.batch_tracker then variables().rewind(step.batch_tracker) end
   local ok, result = raw_pcall(with_tracker, step.path, step.options, work)
   step.tracker = nil
   if not ok and native.step_state(step.path).state == "begun" then

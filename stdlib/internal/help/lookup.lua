@@ -18,6 +18,7 @@ local TASKS = {
     pages = { "Context:during", "blocks", "everyday.haproxy" } },
   { words = { "silence", "downtime", "alertmanager" },
     pages = { "Context:during", "blocks", "everyday.alertmanager" } },
+  { words = { "backfill", "purge", "chunks" }, pages = { "Context:batches", "batches" } },
   { words = { "patch", "patching" }, pages = { "everyday.packages" } },
   { words = { "job", "migration" }, pages = { "everyday.job", "everyday.compose" } },
   { words = { "password", "passwords", "generate password", "random password" },

@@ -56,8 +56,11 @@ function Entry:record_value(value, is_end) return native.record_value(self.note.
 
 --- The same for a value of the script, whose records and rows keep their shapes.
 ---@param value any
+---@param may_sync_later boolean?  a resume without this record only repeats what may be repeated
 ---@return any
-function Entry:record_with_shapes(value) return native.internal("shapes").record(self.note.kind, self:with(), value) end
+function Entry:record_with_shapes(value, may_sync_later)
+  return native.internal("shapes").record(self.note.kind, self:with(), value, false, may_sync_later)
+end
 
 --- The same for an error with its long texts.
 ---@param failure any

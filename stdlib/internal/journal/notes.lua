@@ -75,6 +75,8 @@ notes.partly_irreversible = mark "partly irreversible: <step>"
 notes.no_change = fact "no change by <step>"
 --- `count`: how often the step has overwritten a file that was changed, so that an answer holds for one of these times.
 notes.overwrites = mark("overwrites <step>", checksum)
+--- A procedure.BatchPosition: where ctx:batches continues. host/runtime/journal/store/passed_batches.cpp reads it too.
+notes.batch_cursor = fact "cursor of <step>"
 --- The step has ended after its block was entered again, but has sent its changes before.
 notes.finished_late = mark "finished late: <step>"
 --- The step has begun after a fan-out had ended without a host.

@@ -78,7 +78,7 @@ local function describe_steps(run)
 end
 
 ---@param folder { id: string, path: string }
----@param last_of_script integer?  of a plain script, read only this many changes
+---@param last_of_script integer?  of a plain script, read only this many changes. 0 also leaves out finished batches
 ---@return history.Run
 function Run.read(folder, last_of_script)
   local run = setmetatable(native.read_run(folder, last_of_script), Run)

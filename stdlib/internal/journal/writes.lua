@@ -14,7 +14,9 @@ local type = native.internal("integers").type
 local writes = {}
 
 --- A batch that says that `run` was called again, so that its writes so far no longer count.
-writes.REWIND = assert(encoding.encode { rewinds = true })
+---@param kept integer?  in ctx:batches: except those of this many calls
+---@return string
+function writes.rewind_mark(kept) return assert(encoding.encode { rewinds = true, kept = kept }) end
 
 ---@class procedure.VariableWrite : procedure.Write
 ---@field name string  of the variable through which the step reaches it
@@ -27,6 +29,7 @@ writes.REWIND = assert(encoding.encode { rewinds = true })
 ---@field content string?  for a list whose elements it moves: its places.digest before the batch
 ---@field amount number|string|nil
 ---@field is_of_run boolean?  the step's `run` has made it, and not its `done` or `verify`
+---@field batch_number integer?  in ctx:batches: of that call of `run`
 
 --- Orders the batches of all processes of a run. The writes of this process are the latest.
 local last_order, OF_THIS_PROCESS = native.journal_length() * 2 ^ 24, math.huge
@@ -127,7 +130,7 @@ end
 local function stored_form(write)
   local form = { holder = write.holder, at = write.key, name = write.name, kind = write.kind, amount = write.amount,
     is_of_run = write.is_of_run, is_first = write.is_first, first_content = write.first_content,
-    content = write.content }
+    content = write.content, batch_number = write.batch_number }
   if type(write.amount) ~= "string" or write.is_first then form.new = write.new end
   if type(write.amount) == "number" then form.old = write.old end
   return form
@@ -159,7 +162,7 @@ end
 ---@param stored string
 ---@param position integer
 ---@param roots table<string, function>
----@return { order: number, rewinds: boolean?, [integer]: procedure.VariableWrite } batch
+---@return { order: number, rewinds: boolean?, kept: integer?, [integer]: procedure.VariableWrite } batch
 ---@return integer? next_position  nil: the script does not have one of the variables or tables
 function writes.decode(stored, position, roots)
   local is_found = true

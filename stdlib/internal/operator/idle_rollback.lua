@@ -35,7 +35,7 @@ end
 return function(folder)
   local own = assert(footprint.read(folder, ""))
   if text.find(own.calls, true, "has_undo") or own.by_hand then return false end
-  local history = native.internal("journal/run").read(folder)
+  local history = native.internal("journal/run").read(folder, 0)
   if native.internal("journal/notes").replaces:keys_in(history)[1] then return false end
   local steps, advice, unfinished = history.step, nil, nil
   for _, candidate in ipairs(index.changing_runs_since("", MOST_SEARCHED)) do

@@ -283,8 +283,10 @@ local function past_stuck_step(run, resume)
     return is_own and not step.finished and step.changes[1] and step
   end)
   if not stuck[1] or stuck[2] then return nil end
-  local sent = text.map(stuck[1].changes, function(id) return run.change[id].sent end)
-  local answer = command.answer(decision.key(stuck[1].path, #sent), "skip-rest")
+  local sent = text.map(stuck[1].changes, function(id) return run.change[id].sent and id end)
+  -- As `sent` of native.step_state.
+  local number = native.internal("journal/notes").batch_cursor(stuck[1].path):last_in(run) and sent[#sent] or #sent
+  local answer = command.answer(decision.key(stuck[1].path, number), "skip-rest")
   return command.but(command.plus(resume, { answer }), { is_answer = true, is_by_hand = true,
     purpose = { text = ('or, if you have done all of "%s" by hand'):format(stuck[1].path) } })
 end

@@ -6,7 +6,7 @@ local notes = native.internal("journal/notes")
 ---@param folder { id: string, path: string }
 ---@return string  empty: there is no such step
 return function(folder)
-  local run = native.internal("journal/run").read(folder)
+  local run = native.internal("journal/run").read(folder, 0)
   -- The rollback has a question of its own about these (rollback/irreversible.lua).
   for _, path in ipairs(notes.irreversible:keys_in(run)) do
     if run.step[path] then run.step[path].is_harmless = true end

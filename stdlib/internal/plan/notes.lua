@@ -48,6 +48,8 @@ local notes = {
   overwrites = {},
   ---@type table<string, string>  the kinds of the parameters that are not booleans, by their flags
   takes_value = {},
+  ---@type string[]  the paths of the steps of ctx:batches that have a change
+  batches = {},
   downloads = 0,
   --- True once the script has got a value that may be another one in the run.
   has_stale_value = false,

@@ -313,6 +313,7 @@ local function conclusion(model, rollback, options)
     .. " causes, or plan again with --obstacles keep or --obstacles restore.", "bad")
   add(model.can_revert and "--obstacles revert takes back only this run's keys and lines, and keeps all other changes.")
   add(model.has_shards and "The shards roll back in parallel, so only the undos of one host have a fixed order.")
+  add(model.notes.batches[1] and "Of a step in batches, only the first batch is listed and counted.")
   add(not options.is_kept and text.find(lines, true, "is_partial")
     and "--details shows every call with all its arguments.")
   add(options.failed and "An error ended this plan: what would follow is missing."

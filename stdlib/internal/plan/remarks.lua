@@ -8,7 +8,7 @@ local unknown_labels = native.internal("plan/unknown_labels")
 local remarks = {}
 
 --- The kinds of entries that get a line with their text, if no rule below takes them.
-local NOTES = { note = true, directory = true, unchecked = true, unmet = true }
+local NOTES = { note = true, cursor = true, directory = true, unchecked = true, unmet = true }
 
 ---@param model plan.Builder
 ---@param event plan.Event
@@ -121,6 +121,9 @@ function remarks.add(model, entry)
     local reason = read and ("the result of %s is not known before the run: an earlier step may create or change what"
       .. " it reads"):format(read) or said:match("[^\n]*")
     add("?", text.join(": ", name, "not planned from here, because " .. reason), said:match("\n(.*)"))
+  elseif entry.kind == "batches" then
+    add("*", name .. ": " .. said,
+      model.diffs and "the saved plan allows any number of them, in which only numbers and bound values differ")
   elseif entry.kind == "manual" then
     add("!", "by hand: " .. name, text.find(model.plan.questions, path, "path").text)
   elseif entry.kind == "read" and path == "" or entry.kind == "stale value" then

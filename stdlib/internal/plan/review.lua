@@ -101,7 +101,7 @@ local function calls(plan)
   for _, call in ipairs(plan.calls) do
     local path = call.path and not call.text:find(call.path, 1, true) and "at " .. call.path
     local said = text.join(", ", call.text, path, call.file and "a file with the SHA-256 " .. call.file,
-      call.content and "the document " .. call.content)
+      call.content and "the document " .. call.content, call.in_batches and "any number of times")
     if not targets[said] then rows[#rows + 1], targets[said] = said, {} end
     table.insert(targets[said], target_of(call, said))
   end

@@ -17,6 +17,7 @@ local FREE_TEXTS = { string = true, strings = true }
 ---@field rows table[]
 ---@field diffs table<string, plan.SavedDiff>
 ---@field withheld string[]  the values that must not appear in the file
+---@field batches string[]  see plan/notes.lua
 ---@field clock plan.Clock?
 
 --- True for the word after "--auth" or "--admin-pin", whatever it looks like, but not after "--auth-plugin". A plain
@@ -95,7 +96,7 @@ function saved_page.of(sections, model)
     local file, lines = hidden(native.internal("plan/render").safe(diff.file) or ""), hidden(diff.lines)
     diff.file, diff.lines, diff.compared = file, lines, diff.compared and file == diff.file and lines == diff.lines
   end
-  return { rows = rows, diffs = model.diffs or {}, withheld = withheld,
+  return { rows = rows, diffs = model.diffs or {}, withheld = withheld, batches = model.notes.batches,
     clock = native.internal("plan/clock").for_saved_plan(withheld) }
 end
 

@@ -4,7 +4,7 @@ local native = ...
 local tokens = native.internal("source/tokens")
 
 local METHODS = { require = true, guard = true, step = true, group = true, call = true, cleanup = true, confirm = true,
-  choose = true, input = true, manual = true, rolling = true, during = true }
+  choose = true, input = true, manual = true, rolling = true, during = true, batches = true }
 local COMPUTED = "<...>"
 
 --- Splits at a tag outside of brackets, up to the first unmatched closing bracket.

@@ -242,6 +242,7 @@ not_run prompt "shop> :sh @web" "it needs hosts; tests/cli/repl/shell_mode.py ty
 for script in free_disk deploy backup; do
   not_run runs "$script.lua --if-locked" "it needs a stopped run; tests/cli/procedure/locked_slow_test.sh has one"
 done
+not_run batches "archive the orders" "it needs a database; tests/project/manual/examples_slow_test.sh runs such a step"
 not_run blocks "out of the pool" "it needs hosts; tests/project/manual/examples_slow_test.sh runs such a block"
 not_run blocks silenced "it needs a host; tests/project/manual/guides_slow_test.sh runs it"
 

@@ -11,6 +11,7 @@
 
 #include "host/runtime/base/os/sync_folder.hpp"
 #include "host/runtime/base/os/write_all.hpp"
+#include "host/runtime/journal/store/passed_batches.hpp"
 #include "host/runtime/journal/store/shared_files.hpp"
 
 namespace opshost::journal {
@@ -114,8 +115,9 @@ std::vector<Record> ShardJournal::add_records(const std::string& lines) {
   return records;
 }
 
-std::vector<Record> records_with_shards(const RunFolder& run) {
-  auto own = read_records(run);
+namespace {
+
+std::vector<Record> merged_with_shards(const RunFolder& run, std::vector<Record> own) {
   const auto count = own.empty() ? 0 : shard_count(own.front());
   if (count == 0) return own;
   // Clocks differ and jump. The start stays first, and each journal keeps its order.
@@ -146,6 +148,14 @@ std::vector<Record> records_with_shards(const RunFolder& run) {
     merged.push_back(std::move(record));
   }
   return merged;
+}
+
+}  // namespace
+
+std::vector<Record> records_with_shards(const RunFolder& run) { return merged_with_shards(run, read_records(run)); }
+
+std::vector<Record> records_with_shards_for_resume(const RunFolder& run) {
+  return merged_with_shards(run, read_records_for_resume(run));
 }
 
 }  // namespace opshost::journal

@@ -46,7 +46,9 @@ class ShardJournal {
 /// For people: the records of a run and of its shards, merged by time and numbered anew. Those of a shard have the
 /// field `shard`; those about its process have "shard " before their kind, so that they make one History.
 std::vector<Record> records_with_shards(const RunFolder& run);
+/// The same without the finished batches of a run that is no fleet (store/passed_batches.hpp).
+std::vector<Record> records_with_shards_for_resume(const RunFolder& run);
 /// The history of these records. No resume may use it.
-inline History history_with_shards(const RunFolder& run) { return History(records_with_shards(run)); }
+inline History history_with_shards(const RunFolder& run) { return History(records_with_shards_for_resume(run)); }
 
 }  // namespace opshost::journal

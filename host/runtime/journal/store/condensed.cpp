@@ -12,14 +12,13 @@
 
 #include "host/runtime/base/file_effects.hpp"
 #include "host/runtime/base/text/call_text.hpp"
+#include "host/runtime/journal/store/journal_lines.hpp"
 #include "host/runtime/journal/store/shared_files.hpp"
 
 namespace opshost::journal {
 
 namespace {
 
-/// A smaller journal is read whole. The stored file is renewed when the journal has grown by as much.
-constexpr std::uint64_t kLargeJournal = 1024UL * 1024;
 /// Increase it if other records are kept.
 constexpr std::uint64_t kCondensedVersion = 2;
 /// The steps of a run with more are left out, too. Its state depends only on its undos.
@@ -30,16 +29,6 @@ constexpr std::array<std::string_view, 12> kRecordsOfSteps{"step",    "attempt",
                                                            "require", "mark",    "group", "item", "source", "handled"};
 
 using NumberedLines = std::map<std::uint64_t, std::string>;
-
-/// The text after the first `before`, up to the next `after`; empty: one of them is missing. JSON is too slow to parse
-/// here. A quote inside of a string is escaped, and the fields of a record come before those of its values.
-std::string_view text_between(std::string_view line, std::string_view before, std::string_view after) {
-  const auto first = line.find(before);
-  if (first == std::string_view::npos) return {};
-  line.remove_prefix(first + before.size());
-  const auto end = line.find(after);
-  return end == std::string_view::npos ? std::string_view() : line.substr(0, end);
-}
 
 /// The lines of one change, as they are in the journal.
 struct ChangeLines {
@@ -56,6 +45,10 @@ class Condenser {
   void add(std::uint64_t number, std::string_view line) {
     const auto kind = text_between(line, R"(,"k":")", "\"");
     if (kind == "log" || kind == "call" || kind == "return") return;
+    if (kind == "fact" || kind == "mark") {
+      const auto owner = text_between(line, R"(,"owner":")", "\"");
+      if (owner == "batch_cursor" || owner == "variables") return;
+    }
     if (kind == "step") ++steps_;
     if (lacks_steps() && is_of_further_step(kind, line)) return;
     const bool is_of_change = kind == "intent" || kind == "note" || kind == "outcome";
@@ -119,7 +112,7 @@ class Condenser {
 
   /// Empty for a result. Otherwise it has all that Change::sent depends on.
   static std::string outcome_kind(std::string_view outcome) {
-    if (text_between(outcome, R"(,"id":)", ":").ends_with(R"(,"result")")) return {};
+    if (has_result(outcome)) return {};
     const auto record = decode(outcome);
     Change change;
     change.answered = true;
@@ -193,14 +186,6 @@ struct CondensedPart {
 
 std::string condensed_path(const RunFolder& folder) { return folder.path + "/condensed.jsonl"; }
 
-bool journal_has(const RunFolder& folder, const CondensedPart& part) {
-  if (part.end.bytes <= part.last_line.size()) return false;
-  std::ifstream journal(folder.journal(), std::ios::binary);
-  journal.seekg(static_cast<std::streamoff>(part.end.bytes - part.last_line.size() - 1));
-  std::string line;
-  return std::getline(journal, line) && !journal.eof() && line == part.last_line;
-}
-
 /// The file has a header in the form of a record, the last line that was read, and the lines that are kept. nullopt: it
 /// is missing, damaged or of another journal, and `condenser` is of no use.
 std::optional<CondensedPart> load_condensed(const RunFolder& folder, Condenser& condenser) {
@@ -211,7 +196,7 @@ std::optional<CondensedPart> load_condensed(const RunFolder& folder, Condenser& 
   CondensedPart part{.end = {.bytes = header->count("bytes"), .records = header->number},
                      .last_line = {},
                      .lacks_calls_until = header->text("lacks_calls_until")};
-  if (!std::getline(file, part.last_line) || !journal_has(folder, part)) return std::nullopt;
+  if (!std::getline(file, part.last_line) || !journal_has(folder, part.end, part.last_line)) return std::nullopt;
   std::uint64_t count = 0;
   for (; std::getline(file, line); ++count) {
     const auto number = intact_number(line);

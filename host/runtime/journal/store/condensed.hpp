@@ -1,7 +1,8 @@
 #pragma once
 // Reads a large journal for its state and for where it has worked, in memory that does not grow with its changes.
 //
-// Left out are the `log`, `call` and `return` records, and answered changes that others stand for. These changes stay:
+// Left out are the `log`, `call` and `return` records, cursors, variables, and answered changes that others stand for.
+// These changes stay:
 //   - the first and the last one of each step, server and kind of outcome;
 //   - the last one of each call, with its arguments, but only of the latest kMostCalls calls;
 //   - those that may still be running.

@@ -19,6 +19,7 @@
 #include "host/runtime/base/text/names.hpp"
 #include "host/runtime/journal/store/file_lock.hpp"
 #include "host/runtime/journal/store/order_time.hpp"
+#include "host/runtime/journal/store/passed_batches.hpp"
 #include "host/runtime/journal/store/run_index.hpp"
 #include "host/runtime/journal/store/shared_files.hpp"
 
@@ -238,7 +239,7 @@ ReadRun read_run(const RunFolder& folder) {
   };
   std::error_code unreadable;
   const auto size = fs::file_size(folder.journal(), unreadable);  // first, because a live journal grows
-  run.good_bytes = read_journal_lines(folder, {}, apply).bytes;
+  run.good_bytes = read_lines_for_resume(folder, apply).bytes;
   run.torn = run.good_bytes < size;
   check_process(folder, run.history);
   return run;

@@ -39,6 +39,16 @@ bool has_effect(const journal::History& history, const journal::Step& step) {
   });
 }
 
+/// The number in the key of a question. A resume does not read all changes of ctx:batches, so there it is the id of the
+/// last one. stdlib/internal/operator/next_commands.lua prints the same number.
+std::uint64_t sent_number(const journal::History& history, const journal::Step& step) {
+  const auto is_sent = [&history](journal::ChangeId id) { return history.change(id)->sent(); };
+  if (journal::notes::find(history, journal::notes::kBatchCursor, step.path) == nullptr)
+    return static_cast<std::uint64_t>(std::ranges::count_if(step.changes, is_sent));
+  const auto last = std::ranges::find_last_if(step.changes, is_sent);
+  return last.empty() ? 0 : last.front();
+}
+
 std::optional<Fields> step_state(const std::string& path, const Context* context) {
   auto& history = history_of(context);
   auto* step = history.step(path);
@@ -56,7 +66,7 @@ std::optional<Fields> step_state(const std::string& path, const Context* context
                 {"in_doubt", journal::is_in_doubt(history, *step)},
                 {"changed", history.changed(*step)},
                 {"has_effect", has_effect(history, *step)},
-                {"sent", std::ranges::count_if(step->changes, [&](auto id) { return history.change(id)->sent(); })},
+                {"sent", sent_number(history, *step)},
                 {"may_repeat", journal::may_repeat(history, *step)},
                 {"acted", step->acted},
                 {"attempts", step->attempts},

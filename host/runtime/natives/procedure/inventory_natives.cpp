@@ -37,7 +37,7 @@ Value recorded_inventory(const Context* context) {
 
 Value source_records(const Context* context) {
   ValueList sources;
-  for (const auto& record : journal::records_with_shards(run_of(context).folder())) {
+  for (const auto& record : journal::records_with_shards_for_resume(run_of(context).folder())) {
     if (record.kind == "source") sources.push_back(journal::from_journal_form(record.fields));
   }
   return sources;

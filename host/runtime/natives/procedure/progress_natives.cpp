@@ -52,6 +52,10 @@ void see_step(const std::string& path, const RawValue& seen) {
   observer->see_step(path, text != nullptr ? *text : value.is_null() ? "nothing" : describe_seen(value, 80));
 }
 
+void show_progress(const RawString& path, const std::string& text) {
+  if (auto* observer = run_observer(path.state)) observer->show_progress(std::string(path.text), text);
+}
+
 /// The person at this terminal, for records: the account before sudo.
 std::string person() {
   const auto identity = journal::identity();
@@ -82,6 +86,8 @@ void declare_progress_natives(Module& natives) {
   natives.observe("keep_step", keep_step, {{"path"}, {"state"}}, "Tell of a step that an earlier process finished");
   natives.observe("person", person, {}, "The account of the person at this terminal");
   natives.observe("see_step", see_step, {{"path"}, {"seen"}}, "Tell what a step sees while it waits for its goal");
+  natives.observe("show_progress", show_progress, {{"path"}, {"text"}},
+                  "Show how far a step has come, on its live line");
 }
 
 }  // namespace opshost::lua

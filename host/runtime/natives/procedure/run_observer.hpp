@@ -35,6 +35,8 @@ class RunObserver {
   virtual void keep_step(const std::string& path, const std::string& state) = 0;
   /// What a step observes while it waits for its goal.
   virtual void see_step(const std::string& path, const std::string& seen) = 0;
+  /// How far a step has come: the cursor and the rate of ctx:batches.
+  virtual void show_progress(const std::string& path, const std::string& text) = 0;
 };
 
 /// nullptr removes the observer.

@@ -28,6 +28,7 @@ end
 -- Retries like a run, which sends the changes before the failure again, but not after an unrepeatable one.
 local function try(step)
   step.s.attempt = step.s.attempt + 1
+  if step.options.batches then return native.internal("engine/plans/batches_plan")(step) end
   local edits = notes.unrepeatable_edits
   local ok, value = raw_pcall(step.options.run, step.s)
   if ok then return value end

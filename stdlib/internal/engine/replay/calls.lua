@@ -62,6 +62,7 @@ local calls = {}
 ---@field is_in_helper boolean?
 ---@field caught table?  a `return` record that waits for the next change: see keep_exact_detail
 ---@field has_sent boolean?
+---@field has_changed boolean?  its step has, according to the journal
 ---@field has_new_input boolean?  it has got an answer that is not from the journal
 ---@field is_parallel boolean?
 ---@field obstacle procedure.Hindrance?
@@ -256,10 +257,20 @@ local function before_sending(watch)
   if watch.tracker then watch.tracker:before_change() end
 end
 
+--- Call it between two batches, where the failure of another host may stop the function.
+function calls.allow_stop()
+  local watch = assert(watches[native.step_path()])
+  watch.has_sent = nil
+  native.must_finish(watch.fiber, false)
+end
+
 --- Call it when a change has got its turn under a guard. A function that has only waited so far may still be stopped.
 function calls.note_turn()
   local watch = watches[native.step_path()]
-  if not watch or not watch.has_sent or native.step_state(watch.path).changed then return end
+  if not watch or not watch.has_sent then return end
+  -- native.step_state takes time for each change of the step.
+  watch.has_changed = watch.has_changed or native.step_state(watch.path).changed
+  if watch.has_changed then return end
   -- This delivers the stop of another host's failure.
   native.must_finish(watch.fiber, false)
   native.must_finish(watch.fiber, true)

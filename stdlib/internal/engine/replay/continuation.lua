@@ -383,7 +383,7 @@ end
 ---@return any
 function continuation.watch(step, position, fn, ...)
   local tracker = step.tracker
-  if tracker then
+  if tracker and not step.options.batches then
     local record = step.is_taken_on and not step.restarts and native.step_state(step.path)
     tracker:begin_run(record and record.has_effect and not record.ever_finished and not (position or {}).replays,
       step.was_stopped)

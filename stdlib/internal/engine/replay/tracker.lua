@@ -34,6 +34,7 @@ local function writes() return native.internal("journal/writes") end
 ---@field made procedure.VariableWrite[]  by `run`
 ---@field conflicts string[]
 ---@field is_in_run boolean?
+---@field batch_number integer?  in ctx:batches: of the current call of `run`
 ---@field rewound { made: procedure.VariableWrite[], mark: table }?  until the new call of `run` has an effect
 local Tracker = {}
 Tracker.__index = Tracker
@@ -71,7 +72,7 @@ end
 ---@param batch procedure.VariableWrite[]
 function Tracker:add(batch)
   for _, write in ipairs(self.is_in_run and batch or {}) do
-    write.is_of_run = true
+    write.is_of_run, write.batch_number = true, self.batch_number
     table.insert(self.made, write)
   end
   local encoded, lost = writes().encode(batch, self.snapshot, self.is_sensitive)
@@ -160,14 +161,14 @@ end
 --- A new call of `run` will make its writes again, so those of the last call are taken back.
 ---@param has_lost_past boolean?
 function Tracker:rewind(has_lost_past)
-  local old, restoration = self.mark, self.restoration
+  local old, restoration, kept = self.mark, self.restoration, self.batch_number and self.batch_number - 1
   self.rewound, self.mark = { made = self.made, mark = old }, {}
   local is_readable = not restoration or restoration.stored and restoration.position > #restoration.stored
   if is_readable and old.entry then
-    self.mark.entry, self.mark.names, self.batches = old.entry, old.names, { writes().REWIND }
+    self.mark.entry, self.mark.names, self.batches = old.entry, old.names, { writes().rewind_mark(kept) }
     self.mark.earlier = has_lost_past and (old.earlier or self.made[1] and old.entry) or nil
   end
-  variables.rewind(self)
+  variables.rewind(self, kept)
   self:refresh()
 end
 
@@ -198,6 +199,21 @@ function Tracker:begin_run(has_lost_past, was_stopped)
   self.is_in_run = true
   if self.conflicts[1] then variables.ask_about(self.path, { conflicts = self.conflicts }) end
   self.conflicts = {}
+end
+
+--- In place of begin_run for ctx:batches. The writes of the finished batches stay.
+---@param count integer  of these batches
+function Tracker:begin_batches(count)
+  -- No later call sets them again.
+  if count > 0 then variables.require_complete(self.restoration) end
+  self.batch_number = count + 1
+  self:begin_run(false, true)
+end
+
+--- Call it before the cursor is recorded.
+function Tracker:end_batch()
+  self:store(true)
+  self.batch_number = self.batch_number + 1
 end
 
 ---@param path string

@@ -74,11 +74,14 @@ end
 
 --- Takes back the writes of `run`.
 ---@param self { made: procedure.VariableWrite[], conflicts: string[] }
-function variables.rewind(self)
-  for i = #self.made, 1, -1 do
-    if not writes().revert(self.made[i]) then table.insert(self.conflicts, self.made[i].name) end
+---@param kept integer?  in ctx:batches: the writes up to this batch stay
+function variables.rewind(self, kept)
+  local count = #self.made
+  while count > 0 and (self.made[count].batch_number or math.huge) > (kept or 0) do
+    if not writes().revert(self.made[count]) then table.insert(self.conflicts, self.made[count].name) end
+    count = count - 1
   end
-  self.made = {}
+  self.made = table.move(self.made, 1, count, 1, {})
 end
 
 --- Restores as much as it can.
@@ -90,7 +93,7 @@ local function advance(self)
   while self.position <= #self.stored do
     local batch, next_position = writes().decode(self.stored, self.position, self.roots)
     if not next_position then return loss(self.mark.names, "the script now has other variables or lists") end
-    if batch.rewinds then variables.rewind(self) end
+    if batch.rewinds then variables.rewind(self, batch.kept) end
     for _, write in ipairs(batch) do
       if not writes().apply(write, batch.order) then
         table.insert(self.conflicts, write.name)

@@ -92,7 +92,7 @@ return function(page)
   end
   section("Questions", page.run:records_of("answer", "decided"), add_answer)
   section("Facts and checks", text.map(page.run:records_of("fact", "try", "require", "log"), function(record)
-    return not is_for_undo(record, page.run.first_record) and record
+    return not is_for_undo(record, page.run.first_record) and not notes.batch_cursor:key_of(record) and record
   end), add_fact)
   section("Who worked on it", page.run.sessions, add_session)
   add_origin(page)

@@ -1,4 +1,4 @@
--- Ends a run between two steps, after `opshost pause` or at the time of --until.
+-- Ends a run between two steps or two batches, after `opshost pause` or at the time of --until.
 local native = ...
 
 local frames = native.internal("process/frame")
@@ -10,13 +10,30 @@ local pause = {}
 ---@type number?
 local until_at
 
+---@param what string  that would begin next
+local function stop_if_requested(what)
+  if native.is_plan() or run.fleet or frames.replaying_for_cleanup() then return end
+  local person = not frames.current().in_batch and native.pause_request()
+  if person then error(native.new_stop("procedure.paused", ("%s paused the run before %s"):format(person, what)), 0) end
+end
+
 --- Raises the stop if a pause is requested. Steps in progress, and the current batch of ctx:rolling, finish.
 ---@param path string of what would begin next
 function pause.check(path)
-  if native.is_plan() or run.fleet or native.step_path() or frames.replaying_for_cleanup() then return end
-  local person = not frames.current().in_batch and native.pause_request()
-  if not person then return end
-  error(native.new_stop("procedure.paused", ('%s paused the run before "%s"'):format(person, path)), 0)
+  if not native.step_path() then stop_if_requested('"' .. path .. '"') end
+end
+
+--- In seconds. Even a short batch may have to wait for a disk.
+local LEAST_TIME_FOR_BATCH = 1
+
+--- The same between two batches of ctx:batches. It also stops if the deadline of --until would cut off the next one.
+---@param path string  of the step
+---@param needed number  the seconds that the next batch may take
+function pause.check_batch(path, needed)
+  stop_if_requested(('the next batch of "%s"'):format(path))
+  if not until_at or native.now() + needed + LEAST_TIME_FOR_BATCH < until_at then return end
+  error(native.new_stop("deadline.exceeded", ('--until %s leaves no time for the next batch of "%s"; it and later steps'
+    .. " were not started"):format(run.options["until"], path)), 0)
 end
 
 --- Refuses --until for a procedure with `forbid_until`.

@@ -47,6 +47,19 @@ local function name_of(step)
   return reached and reached.name or step.frame.path == "" and step.path or step.path:sub(#step.frame.path + 2)
 end
 
+--- The options of ctx:batches, from where the resume continues.
+---@param step table
+---@param options table
+---@return table
+local function at_cursor(step, options)
+  local batches = native.internal("engine/batches")
+  local position, reason = batches.position(step)
+  local remark = reason and "starts at its first batch again, because " .. reason
+    or position.count > 0 and "continues with " .. batches.text_of(position)
+  if remark then native.internal("plan_remarks").add({ kind = "cursor" }, step.path, remark) end
+  return with(options, { batches = { from = position.cursor } })
+end
+
 --- Lists the changes of a step, and records it as finished.
 ---@param step table
 ---@param options table
@@ -54,6 +67,7 @@ end
 ---@return table  StepResult
 local function plan(step, options, continues)
   local before, has_changed = native.planned_changes(), native.step_state(step.path).changed
+  if options.batches then options = at_cursor(step, options) end
   local result = plan_step(step.path, options, name_of(step), step.s)
   if planned.changing[step.path] then
     native.append("attempt", { path = step.path, api = not step.is_whole and 2 or nil, continues = continues })

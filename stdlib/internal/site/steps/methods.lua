@@ -120,6 +120,8 @@ methods["Context.step"] = function(self, arguments, call)
   add_step(self, "step", at(arguments, 2), at(arguments, 3), call)
 end
 
+methods["Context.batches"] = methods["Context.step"]
+
 methods["Context.wait"] = function(self, arguments, call)
   self:skim_function(at(arguments, 3), call)
   add_step(self, "check", at(arguments, 2), at(arguments, 4), call, nil, function() end)

@@ -122,3 +122,17 @@ t.test("tune.lua", function(site)
   site:run({ "tune.lua", hosts = "@all" }, page.INVENTORY)
   t.equal(site:host("web3").sysctl["vm.swappiness"], "10")
 end)
+
+t.test("purge.lua continues at its cursor", function(site)
+  local db, ranges, next_id = site:at "mysql db1", {}, { [0] = 1000, [1000] = 2500 }
+  db:on("query", t.like "^SELECT MAX", function(_, values)
+    return { { id = next_id[values[1]], columns = { "id" } } }
+  end)
+  db:on("execute", t.like "^DELETE", function(_, values)
+    table.insert(ranges, values)
+    return #ranges == 2 and t.error "mysql.deadlock" or {}
+  end)
+  site:run("purge.lua", { fails = "mysql.deadlock" })
+  site:resume()
+  t.equal(ranges, { { 0, 1000 }, { 1000, 2500 }, { 1000, 2500 } })
+end)
