@@ -140,7 +140,8 @@ return {
     name = "new", after = "preflight", summary = "create a working starter procedure or library, and its test",
     arguments = "NAME", required_arguments = 1,
     options = {
-      { name = "--example", value = "NAME", doc = "copy patch, canary, compose, kubernetes, certificate or password" },
+      { name = "--example", value = "NAME",
+        doc = "copy patch, canary, compose, kubernetes, certificate, password or schema" },
       { name = "--from", value = "FILE", doc = "turn this Markdown runbook into manual tasks" },
       { name = "--library", doc = "a library: the directory NAME with settings, a procedure and a doctor" },
     },
