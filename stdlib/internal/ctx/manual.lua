@@ -44,12 +44,19 @@ local function confirmed_text(path)
   return ("by %s at %sZ"):format(first.session.first.who_text, first.t:sub(1, 19))
 end
 
+--- Asks a person for the undo, unless the site has a function for it.
 ---@param path string  of the task
----@param text string
+---@param options table
 ---@return fun()
-local function undo_by_hand(path, text)
+local function undo_of(path, options)
+  local hook = options.undo_hook and (site_file.in_use.hooks or {})[options.undo_hook]
   return function()
-    local asked = task(step_kind.undo_of(path), text, "done")
+    if hook and hook(options.args) == false then
+      fail("procedure.goal", ('"%s" is not undone: the site\'s function %s returned false'):format(path,
+        options.undo_hook))
+    end
+    if hook then return end
+    local asked = task(step_kind.undo_of(path), options.undo, "done")
     asked.is_undo = true
     if run.mode == "plan" then question.plan(asked) else question.answer_of(asked) end
   end
@@ -62,7 +69,7 @@ end
 ---@param hook function
 local function by_hook(path, name, options, hook)
   steps.without_hooks(name, { done = options.done, timeout = options.timeout, every = options.every,
-    undo = options.undo and undo_by_hand(path, options.undo), is_of_site = true,
+    undo = options.undo and undo_of(path, options), is_of_site = true,
     run = function()
       local result = hook(options.args)
       if result ~= false then return result end
@@ -114,7 +121,7 @@ end
 local function register_undo(path, name, options)
   local frame, answer = frames.current(), native.answer(path)
   if not answer or not options.undo or frame.is_left_out then return end
-  local own = { undo = undo_by_hand(path, options.undo), timeout = options.timeout, every = options.every,
+  local own = { undo = undo_of(path, options), timeout = options.timeout, every = options.every,
     done = options.done and function() return options.done() end }
   run.undos[path] = { path = path, options = own, frame = frame, enclosure = frame.enclosure,
     s = { attempt = 0, in_doubt = false }, by_hand = { changed = true, last_change = answer.record } }
@@ -178,6 +185,10 @@ local function manual(name, options)
   if options.undo and native.step_path() then
     fail("procedure.step_in_step", ('the manual task "%s" has an `undo` inside the step "%s", which a rollback does not'
       .. " run again. Put the task before or after that step"):format(path, native.step_path()))
+  end
+  if options.undo_hook and not options.undo then
+    fail("procedure.definition", ('the manual task "%s" has `undo_hook`, but no `undo` for a site without that'
+      .. " function"):format(path))
   end
   local hook = options.hook and (site_file.in_use.hooks or {})[options.hook]
   if hook then return by_hook(path, name, options, hook) end

@@ -99,8 +99,7 @@ end
 
 recorded.fail_precondition, recorded.boolean_answer = fail_precondition, boolean_answer
 
---- Inside a step, only a plan comes here (ctx/in_step.lua).
-function recorded.require(name, fn, options)
+local function precondition(name, fn, options)
   local path, frame = frames.path(name), frames.current()
   if not native.step_path() then frames.claim("require", path) end
   local function ask() return boolean_answer("the precondition", name, frames.reading(fn)) end
@@ -125,6 +124,13 @@ function recorded.require(name, fn, options)
   if not (options.recheck and frames.collects_checks(frame)) then return end
   native.internal("resume/checks").add_precondition(path, native.recorded("require", path), fn, ask,
     options.in_rollback, true)
+end
+
+--- Inside a step, only a plan comes here (ctx/in_step.lua). For the site's hooks, it is a check like ctx:wait.
+function recorded.require(name, fn, options)
+  native.internal("engine/hooked").around(name, { is_wait = true, done = function() return fn() end }, function()
+    precondition(name, fn, options)
+  end)
 end
 
 -- In a plan the state does not change, so one check is enough until a planned change may alter its result. The second

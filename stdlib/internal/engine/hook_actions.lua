@@ -16,6 +16,7 @@ local text = native.internal("front/text")
 ---@field undo function?
 ---@field always boolean?
 ---@field key string?  added by hook_keys.of_step
+---@field params table?  likewise
 
 local hook_actions = {}
 
@@ -67,15 +68,22 @@ function hook_actions.apply(options, entries, about, is_handler)
   local context, scope = definitions.context, { uses = file.uses_with(frames.current().uses) }
   local own = action and not is_handler and for_site(options) or copy_of(options)
   own.for_undo = undo and for_site(options) or options.for_undo or options
+  local function about_for(fn, kind)
+    local for_hook = copy_of(about)
+    for_hook.params = text.find(entries, fn, kind).params
+    return for_hook
+  end
   if action then
-    function own.run() return frames.marked("is_in_hook", frames.scoped, scope, action, context, about) end
+    function own.run()
+      return frames.marked("is_in_hook", frames.scoped, scope, action, context, about_for(action, "run"))
+    end
     own.roots = { run = action, done = options.done, verify = options.verify }
     -- A title would hide the site's commands on the page of a plan.
     own.title = nil
     own.has_site_action = true
   end
   if undo then
-    function own.undo(value) return frames.scoped(scope, undo, context, about, value) end
+    function own.undo(value) return frames.scoped(scope, undo, context, about_for(undo, "undo"), value) end
     own.undo_title = nil
     own.for_undo.undo = own.undo
   end

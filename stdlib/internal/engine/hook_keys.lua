@@ -29,17 +29,22 @@ local function entries_for(procedure)
   return entries
 end
 
+---@class procedure.FoundHooks
+---@field key string
+---@field hooks procedure.HookEntry
+---@field params table  of the procedure under which site.lua has the key
+
 --- The keys for the procedures around the caller, those for the outermost one first.
 ---@param matches fun(pattern: string): boolean
 ---@param is_tentative boolean?  the step may not be reached, so its keys have not matched yet
----@return { key: string, hooks: procedure.HookEntry }[]
+---@return procedure.FoundHooks[]
 local function find(matches, is_tentative)
-  local frame, entries, seen, found = frames.current(), {}, {}, {}
+  local frame, entries, params, found = frames.current(), {}, {}, {}
   -- A hook's own steps have no hooks, but those of a procedure that it calls have.
   while frame and not frame.hook do
     for _, entry in ipairs(frame.is_procedure and entries_for(frame.procedure) or {}) do
-      if not seen[entry] then table.insert(entries, 1, entry) end
-      seen[entry] = true
+      if not params[entry] then table.insert(entries, 1, entry) end
+      params[entry] = params[entry] or frame.params or {}
     end
     frame = frame.parent
   end
@@ -48,7 +53,7 @@ local function find(matches, is_tentative)
       local hooks = file.in_use.steps[entry][pattern]
       if type(hooks) == "table" and matches(pattern) then
         if not is_tentative then matched[entry][pattern] = true end
-        table.insert(found, { key = pattern, hooks = hooks })
+        table.insert(found, { key = pattern, hooks = hooks, params = params[entry] })
       end
     end
   end
@@ -58,17 +63,17 @@ end
 ---@param name string
 ---@param key string  of the step in the journal
 ---@param is_tentative boolean?  as for `find`
----@return procedure.HookEntry[]  each with its `key`
+---@return procedure.HookEntry[]  each with its `key` and `params`
 function hook_keys.of_step(name, key, is_tentative)
   local function matches(pattern) return names.matches(pattern, name) or names.matches(pattern, key) end
   return text.map(find(matches, is_tentative), function(one)
-    return setmetatable({ key = one.key }, { __index = one.hooks })
+    return setmetatable({ key = one.key, params = one.params }, { __index = one.hooks })
   end)
 end
 
 --- A key such as "*" means only steps.
 ---@param name string  "section 3.5"
----@return { key: string, hooks: procedure.HookEntry }[]
+---@return procedure.FoundHooks[]
 function hook_keys.of_section(name)
   return find(function(pattern) return file.is_section_key(pattern) and names.matches(pattern, name) end)
 end

@@ -48,6 +48,7 @@ end
 ---@field fn function
 ---@field group string  its name; a repetition in the same group gets a number
 ---@field name string  for the hook's `step`
+---@field params table  likewise
 
 --- Calls a hook, and then `rest`. A hook with clean-ups ends after `rest`, so that it can hold a state meanwhile.
 ---@param hook procedure.SectionHook
@@ -69,7 +70,7 @@ local function call(hook, kind, rest)
       hook.fn(...)
       holds_state = rest ~= nil and frames.current().cleanups ~= nil
       if holds_state then step_hooks.call_in_place(how.step, rest) end
-    end, step_hooks.about(name, {}))
+    end, step_hooks.about(name, {}, hook.params))
   end
   if rest and not holds_state then rest() end
 end
@@ -122,7 +123,8 @@ function section_hooks.around_section(id, body)
     return text.map(keys, function(one)
       -- With its key in the name, a hook keeps its group if the site adds another key.
       local group = ("site: %s %s%s"):format(kind, name, one.key == name and "" or (" (%s)"):format(one.key))
-      return one.hooks[kind] and { key = one.key, fn = one.hooks[kind], group = group, name = name }
+      return one.hooks[kind] and { key = one.key, fn = one.hooks[kind], group = group, name = name,
+        params = one.params }
     end)
   end
   return between(hooks_of "before", function() return frames.with_view(view, body) end,
@@ -131,10 +133,11 @@ end
 
 --- Calls the `run` of a procedure with its `begin` and `end`.
 ---@param fn function
----@param ... any
+---@param ... any  ctx and the parameters
 ---@return any ...
 function section_hooks.around_procedure(fn, ...)
   local frame = frames.current()
+  frame.params = select(2, ...)
   if not frame.parent and run.mode == "run" and not run.resuming then late_hooks.note_originals() end
   local functions = { begin = hook_keys.of_procedure "begin", ["end"] = hook_keys.of_procedure "end" }
   if run.definition.shardable and not frame.host and (functions.begin[1] or functions["end"][1]) then
@@ -143,7 +146,7 @@ function section_hooks.around_procedure(fn, ...)
   end
   local function hooks_of(key)
     return text.map(functions[key], function(own)
-      return { key = key, fn = own, group = "site: " .. key, name = key }
+      return { key = key, fn = own, group = "site: " .. key, name = key, params = frame.params }
     end)
   end
   local arguments = pack(...)

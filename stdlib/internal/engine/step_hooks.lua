@@ -35,6 +35,11 @@ local step_hooks = {}
 
 local KINDS = { "before", "replace", "after" }
 
+--- True for a confirmed manual task or a passed precondition, which have no state as a step.
+---@param path string
+---@return boolean
+local function is_recorded(path) return native.answer(path) ~= nil or native.recorded("require", path) ~= nil end
+
 ---@param step procedure.HookedStep
 ---@return boolean reached, any seen, any value
 local function ask_goal(step)
@@ -84,7 +89,7 @@ local function has_work(step)
   if decision:read() then return true end
   if run.mode ~= "run" then return false end
   local record, is_replay = native.step_state(step.path), frames.replaying_for_cleanup()
-  local is_changed, is_answered = record and record.changed, native.answer(step.path)
+  local is_changed, is_answered = record and record.changed, is_recorded(step.path)
   local has_ended = is_answered or record and record.settled
   if has_ended or is_changed and is_replay then
     local had_work = is_changed or is_answered or step.is_check
@@ -124,7 +129,7 @@ end
 ---@param step procedure.HookedStep
 local function drop_late_hooks(step)
   local record = native.step_state(step.path) or {}
-  local has_ended = run.mode ~= "run" or record.settled or native.answer(step.path)
+  local has_ended = run.mode ~= "run" or record.settled or is_recorded(step.path)
     or native.group_ended(frames.path(group_name(step, "replace", 1)))
   for _, kind in ipairs(KINDS) do
     local fact = notes.has_hook(step.path, kind)
@@ -145,7 +150,7 @@ local function refuse_if_replaced(key)
   if not run.resuming or run.mode ~= "run" then return end
   local path = frames.path(key)
   if not native.group_ended(frames.path("site: instead of " .. key)) then return end
-  if native.step_state(path) or native.answer(path) then return end
+  if native.step_state(path) or is_recorded(path) then return end
   frames.fail("procedure.refused", ("the step %q was replaced in this run, but site.lua no longer replaces it, so its"
     .. " work would be done twice; restore the `replace` function, then resume"):format(path))
 end
@@ -161,7 +166,7 @@ local function is_past(step, kind, path)
   if kind == "after" then return false end
   local record, instead = native.step_state(step.path), frames.path(group_name(step, "replace", 1))
   if record then return record.settled or record.changed and not record.reopened end
-  return native.answer(step.path) ~= nil or native.group_ended(instead) or native.has_steps_within(instead)
+  return is_recorded(step.path) or native.group_ended(instead) or native.has_steps_within(instead)
 end
 
 --- The host in the step's options. Else that of the innermost loop item or procedure that has one, or the only target
@@ -183,10 +188,11 @@ end
 --- The second argument of a hook.
 ---@param name string
 ---@param options table
+---@param params table?  of the hook's procedure
 ---@return table
-function step_hooks.about(name, options)
+function step_hooks.about(name, options, params)
   return { name = name, path = frames.path(name), done = options.done, host = host_of(name, options),
-    subject = options.subject }
+    subject = options.subject, params = params }
 end
 
 --- Calls a function of the site in a group of its own.
@@ -241,7 +247,8 @@ end
 local function call(step, kind, index, argument)
   local name = group_name(step, kind, index)
   local how = { is_before = kind == "before", is_past = is_past(step, kind, frames.path(name)), step = step }
-  return step_hooks.call(name, how, step.hooks[kind][index][kind], step_hooks.about(step.name, step.options), argument)
+  local entry = step.hooks[kind][index]
+  return step_hooks.call(name, how, entry[kind], step_hooks.about(step.name, step.options, entry.params), argument)
 end
 
 ---@param paths string[]
