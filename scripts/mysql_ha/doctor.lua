@@ -1,6 +1,7 @@
 -- opshost run mysql_ha.doctor [--servers HOSTS]: checks that a switchover and a failover would work, and
 -- says what a failover would do now.
--- Exit code 2: something differs or is unknown. Changes nothing.
+-- Exit code 2: something differs or is unknown, or the unattended failover of the site would not start.
+-- Changes nothing.
 local assumptions, groups, ops = require "mysql_ha.lib.assumptions", require "mysql_ha.lib.group", require "ops"
 local archive, report = require "mysql_ha.lib.backups.archive", require "mysql_ha.lib.report"
 local doctor, single = require "ops.doctor", require "mysql_ha.lib.single"
@@ -42,5 +43,14 @@ for _, note in ipairs(require("mysql_ha.lib.checks.timeouts").notes(group)) do p
 for _, warning in ipairs(group:survey().primary and report.read(group).warnings or {}) do
   print(report.printable(("Warning: %s."):format(warning.text)))
 end
-assumptions:doctor(group, require("mysql_ha.lib.checks.rehearsal").lines)
+local rehearsal, all = require "mysql_ha.lib.checks.rehearsal", { unpack(assumptions.list) }
+local lines, obstacle
+if require("mysql_ha.library").settings.heal.failover then
+  table.insert(all, { id = "unattended", text = "mysql_ha.heal would replace a primary that has crashed.",
+    check = function()
+      lines, obstacle = rehearsal.lines(group)
+      return not obstacle, obstacle or "a failover would start"
+    end })
+end
+doctor.declare("mysql_ha", all):doctor(group, function() return lines or rehearsal.lines(group) end)
 print(("Next: `%s`"):format(group:command("switchover"):gsub("^opshost run", "opshost plan")))

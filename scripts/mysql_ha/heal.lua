@@ -1,6 +1,6 @@
 -- opshost run mysql_ha.heal [--servers HOSTS]: for a timer. Allows writes on a primary that has restarted read-only.
 -- With the setting heal.failover, it also starts a failover that needs no person.
--- Exit code 0: a primary is writable. 5: none is, and that needs a person. 2 or 4: an error; the next call tries again.
+-- Exit code 0: clients can write. 5: they cannot, and that needs a person. 2 or 4: an error; the next call tries again.
 --
 -- It is no procedure, because an interrupted one would lock the servers until somebody resumes it. Each change
 -- of its own can be repeated, and a failover is a run of its own.
@@ -11,18 +11,22 @@ local groups, replication = require "mysql_ha.lib.group", require "mysql_ha.lib.
 local report, restarted = require "mysql_ha.lib.report", require "mysql_ha.lib.unattended.restarted"
 local settings = require("mysql_ha.library").settings
 local single, watcher_of = require "mysql_ha.lib.single", require "mysql_ha.lib.unattended.watcher"
-local unfinished = require "mysql_ha.lib.checks.unfinished"
+local findings, unfinished = require "mysql_ha.lib.findings", require "mysql_ha.lib.checks.unfinished"
 
 local EXIT_FAILED, EXIT_REFUSED = 2, 5
 local REQUEST = { procedure = "repair" }
 
 local group = groups.of_arguments(ops.args)
+local began, first_survey = ops.now(), group:survey()
+local watcher = watcher_of(group, first_survey)
+local poll = watcher.known.primary
 
 ---@class mysql_ha.Healing  Without a field: a primary is writable.
 ---@field refusal string?
 ---@field repair mysql_ha.Repair?
 ---@field members mysql_ha.Member[]?
 ---@field exit_code integer?  of a failover
+---@field is_back boolean?  true: a silent primary answers again
 
 ---@param reason string
 ---@return mysql_ha.Healing
@@ -49,15 +53,23 @@ local function decide()
     return { refusal = ("the run %s of %s holds the servers (%s). See `opshost show %s`"):format(run.run,
       run.procedure, run.state, run.run) }
   end
-  local silent = list.filter(survey.members, function(member) return not member.reachable end)[1]
-  if silent then return refuse(("%s does not answer: %s"):format(silent.name, silent.error.message)) end
+  local silent = list.filter(survey.members, function(member) return not member.reachable end)
+  for _, member in ipairs(silent) do
+    if not (findings.is_down(member) and restarted.was_down(group, poll, member.name))
+      or (survey.root or poll.name) ~= poll.name then
+      return refuse(("%s does not answer: %s"):format(member.name, member.error.message))
+    end
+    survey.root = poll.name
+  end
   -- Selected by itself, the old primary of a cluster looks like a single server after a failover.
   if group:selection() == "" then survey.root = survey.root or single.name(survey) end
   if not survey.root then return refuse "the replicas do not show which server was the primary" end
   local doubt = restarted.doubt(restarted.read(group:get(survey.root)))
+  local facts = not doubt and evidence.read(group, REQUEST, survey)
+  doubt = doubt or silent[1] and restarted.gap(facts.members, poll)
   if doubt then return refuse(("%s stays read-only: %s"):format(survey.root, doubt)) end
 
-  local facts = evidence.read(group, REQUEST, survey)
+  facts.members = list.filter(facts.members, function(member) return survey.by_name[member.name].reachable end)
   local result = decision.decide(facts, settings, REQUEST)
   local repair = result.action
   if not repair then return { refusal = decision.sentence(result.refusal) } end
@@ -101,53 +113,42 @@ end
 ---@return boolean
 local function may_have_failed(survey)
   local silent = list.filter(survey.members, function(member) return not member.reachable end)
-  local root = survey.by_name[survey.root or ""]
+  local root = survey.by_name[survey.root or poll and poll.name or ""]
   return not survey.writable[1] and silent[1] ~= nil and not (root and root.reachable)
 end
 
 --- The failover starts outside of the ZooKeeper lock, because it takes that lock itself.
----@param watcher mysql_ha.Watcher
----@param survey table
----@param began number  ops.now() before that survey
 ---@return mysql_ha.Healing
-local function heal_or_fail_over(watcher, survey, began)
+local function heal_or_fail_over()
+  local may_fail_over = settings.heal.failover
   -- It may have been killed after the promotion, and before it has moved the clients.
-  local run = watcher:own_run()
+  local run = may_fail_over and watcher:own_run()
   if run then return watcher:resume(run) end
-  if is_serving(survey) then return {} end
-  if may_have_failed(survey) then return watcher:fail_over(survey, began) end
-  local found = heal_under_lock()
-  if not found.refusal then return found end
+  if watcher.primary then return { refusal = watcher:outage() } end
+  local found = may_fail_over and may_have_failed(first_survey) and watcher:fail_over(first_survey, began)
+  if found and not found.is_back then return found end
+  found = heal_under_lock()
+  if not (found.refusal and may_fail_over) then return found end
   -- The short outage of a switchover is no reason to page somebody.
   ops.sleep(settings.times.query)
   return is_serving(group:survey()) and {} or heal_under_lock()
 end
 
---- An error is a reason to page somebody too.
----@param watcher mysql_ha.Watcher
----@param survey table
----@param began number
----@return mysql_ha.Healing
-local function watch(watcher, survey, began)
-  local found, failure = ops.try(function() return heal_or_fail_over(watcher, survey, began) end,
-    { "mysql.*", "ssh.*", "zk.*", "local.*", "wait.timeout", "group.failed" })
-  if not failure then return found end
+local result, failure = ops.try(heal_or_fail_over,
+  { "mysql.*", "ssh.*", "zk.*", "local.*", "wait.timeout", "group.failed" })
+-- An error is a reason to page somebody too.
+if failure then
   watcher:report(report.printable(failure.message))
   error(failure, 0)
 end
-
-local began, survey = ops.now(), group:survey()
-local watcher = settings.heal.failover and watcher_of(group, survey)
-if not watcher and is_serving(survey) then return end
-local result = watcher and watch(watcher, survey, began) or heal_under_lock()
 if result.refusal then
   local refusal = report.printable(result.refusal)
   print("Not healed: " .. refusal)
-  if watcher then watcher:report(refusal) end
+  watcher:report(refusal)
   os.exit(EXIT_REFUSED)
 end
 if result.exit_code then os.exit(result.exit_code) end
-if watcher then watcher:end_outage() end
+watcher:end_outage()
 if not result.repair then return end
 
 local primary = group:get(result.repair.primary)
@@ -160,7 +161,9 @@ end
 -- A check script of keepalived may have moved the address during the restart.
 local holder = settings.keepalived and clients.holder(group.servers)
 if holder and holder ~= primary.name then
-  print(("The keepalived address is on the replica %s, so its clients cannot write. Run `%s`"):format(holder,
-    group:command("switchover --to " .. holder)))
+  local text = ("The keepalived address is on the replica %s, so its clients cannot write. Run `%s`"):format(holder,
+    group:command("switchover --to " .. holder))
+  print(text)
+  watcher:report(text)
   os.exit(EXIT_FAILED)
 end

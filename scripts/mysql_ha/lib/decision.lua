@@ -30,7 +30,7 @@ local RULES = {
 ---@field selection string  what every command needs to select these servers: "" or " --servers db1,db2"
 ---@field earlier_failure mysql_ha.EarlierFailure?  of the latest failover, if that has promoted no server
 
----@class mysql_ha.Member  The fields from `version` to `blocked` need the state "up".
+---@class mysql_ha.Member  The fields from `version` to `is_jammed` need the state "up".
 ---@field name string
 ---@field state "up"|"down"|"hanging"|"unknown"  hanging: it runs, and does not answer. unknown: it refuses opshost
 ---@field error string?  why it is not up
@@ -56,7 +56,9 @@ local RULES = {
 ---@field lock string?  describes a lock that blocks its applier, or every write
 ---@field stalled string?  describes commits that have waited for long
 ---@field blocked string?  describes writers that have waited for long for another session
+---@field is_jammed boolean?  they have waited for a lock on tables so long that it counts as an outage
 ---@field disk string?  describes a full disk
+---@field last_poll mysql_ha.Poll?  of a silent primary: what the watcher has seen last
 ---@field has_ssh boolean?  its host answers, so its files can be read
 ---@field is_stopped boolean?  its host shows that no server runs
 ---@field is_starting boolean?  its host shows a server that does not listen yet, as in crash recovery
@@ -124,6 +126,7 @@ local RULES = {
 ---@class mysql_ha.Decision
 ---@field primary string?  the server that takes the writes
 ---@field findings mysql_ha.Finding[]  the most urgent one first
+---@field outage mysql_ha.Finding?  the one that keeps the clients from writing
 ---@field warnings { server: string, text: string }[]?  without a request: the differing settings of replicas
 ---@field refusal mysql_ha.Finding?  why the requested procedure must not act
 ---@field action table?  what it does otherwise; see the file of its rules
@@ -149,7 +152,8 @@ end
 function decision.decide(facts, settings, request)
   local view = view_of(facts, settings, request)
   view.findings = health.findings(view)
-  local result = { primary = view.roles.primary and view.roles.primary.name, findings = view.findings }
+  local result = { primary = view.roles.primary and view.roles.primary.name, findings = view.findings,
+    outage = view.outage }
   result.warnings = not request and drift.warnings(view) or nil
   if request then result.action, result.refusal = RULES[request.procedure](view, request) end
   return result

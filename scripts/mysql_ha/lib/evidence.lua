@@ -8,7 +8,7 @@ local clients, read_errant = require "mysql_ha.lib.clients", require "mysql_ha.l
 local rejoin, settings = require "mysql_ha.lib.decision.rejoin", require("mysql_ha.library").settings
 local failed_logs, probe = require "mysql_ha.lib.salvage.failed_logs", require "mysql_ha.lib.evidence.probe"
 local read_older, seeded = require "mysql_ha.lib.evidence.log_order", require "mysql_ha.lib.decision.seeded"
-local topology = require "mysql_ha.lib.decision.topology"
+local memory, topology = require "mysql_ha.lib.unattended.memory", require "mysql_ha.lib.decision.topology"
 local server_text = require "shared.lib.server.text"
 
 local evidence = {}
@@ -197,6 +197,25 @@ local function examine_errant(group, facts, request)
   end)
 end
 
+--- The facts that need no other server.
+---@param server mysql_ha.Server
+---@param seen table  its part of a survey
+---@param is_absent boolean?  true: its host is known to be off
+---@return mysql_ha.Member
+---@return integer? databases  how many of applications it has
+function evidence.of_server(server, seen, is_absent)
+  local member = evidence.member(seen)
+  for name, value in pairs(server.rules) do member[name] = value end
+  local more = member.state == "up" and read_server(server, member, seen) or {}
+  if server.runner and not is_absent then read_host(server, member, more.directories or {}) end
+  if is_absent then member.is_unreachable = true end
+  if server.runner and not member.has_ssh and member.state ~= "up" then
+    member.log = { is_complete = false,
+      why = server.has_files and "its host does not answer by ssh" or server:why_no_files() }
+  end
+  return member, more.databases
+end
+
 ---@param group mysql_ha.Group
 ---@param request mysql_ha.Request?
 ---@param survey table?  of group:survey(); default: a new one
@@ -207,16 +226,8 @@ function evidence.read(group, request, survey)
   local probed = request and (request.wanted and request.old or request.probed)
   local absent = probed and group:get(probed).is_off and probed or nil
   local members = list.map(ops.each((survey or probe.survey(group, absent)).members, { parallel = 128 }, function(seen)
-    local member, server = evidence.member(seen), group:get(seen.name)
-    for name, value in pairs(server.rules) do member[name] = value end
-    local more = member.state == "up" and read_server(server, member, seen) or {}
-    databases[member] = more.databases
-    if server.runner and seen.name ~= absent then read_host(server, member, more.directories or {}) end
-    if seen.name == absent then member.is_unreachable = true end
-    if server.runner and not member.has_ssh and member.state ~= "up" then
-      member.log = { is_complete = false,
-        why = server.has_files and "its host does not answer by ssh" or server:why_no_files() }
-    end
+    local member, count = evidence.of_server(group:get(seen.name), seen, seen.name == absent)
+    databases[member], member.last_poll = count, member.state ~= "up" and memory.poll_of(group, seen.name) or nil
     return member
   end), function(result) return result.value end)
   mark_empty(members, databases)

@@ -52,6 +52,19 @@ t.test("without the primary, the majority counts, and a tie is only named", func
   t.equal(of_db2 { DEAD, odd, {}, odd }, NONE)
 end)
 
+t.test("the watcher's last poll replaces a dead primary", function()
+  local poll = { name = "db1", version = "10.11.6", variables = USUAL }
+  local odd = merge(USUAL, { collation_server = "latin1_swedish_ci", max_connections = "5000" })
+  local members = { { name = "db1", state = "down", last_poll = poll } }
+  for i, variables in ipairs { odd, odd, USUAL } do
+    members[i + 1] = { name = "db" .. i + 1, state = "up", version = "10.11.6", variables = variables }
+  end
+  local view = topology.of({ members = members }, {})
+  t.equal(drift.of(view, members[4], members[1]), NONE)
+  t.equal(drift.of(view, members[2], members[1]),
+    { weight = 4, differences = { "db2 has collation_server=latin1_swedish_ci (db1 has utf8mb4_general_ci)" } })
+end)
+
 t.test("without the primary, the smaller limit and the weaker durability are worse", function()
   local weak = { max_connections = "20", innodb_flush_log_at_trx_commit = "2" }
   t.equal(of_db2({ DEAD, weak, {} }).weight, 5)

@@ -43,7 +43,8 @@ end
 local function member_of(model, name)
   local own = model[name]
   if own.is_down then
-    return { name = name, reachable = false, error = { code = "mysql.unreachable", message = "no connection" } }
+    return { name = name, reachable = false,
+      error = own.error or { code = "mysql.unreachable", message = "no connection" } }
   end
   return { name = name, reachable = true, version = own.version, server_id = own.id, server_uuid = uuid(own),
     writable = own.writable,
@@ -74,6 +75,7 @@ local function add_server(site, model, name)
   on("query", function(sql)
     if of_checks(sql, own) then return of_checks(sql, own) end
     if own.on_databases and sql == "SHOW DATABASES" then own.on_databases() end
+    if own.sessions and sql == "SHOW PROCESSLIST" then return own.sessions() end
     if own.purged and sql:find("gtid_purged") then return { { purged = gtids(own.purged) } } end
     local clients = acknowledging(model, name)
     local values = sql:find("VARIABLES LIKE") and { source_enabled = own.source_enabled, replica_enabled = "ON" }

@@ -1,6 +1,6 @@
 -- When mysql_ha.heal starts a failover: each condition refuses by itself.
 local t, watcher = require "ops.test", require "products.mysql_ha.watched"
-local FAILS, dead = watcher.FAILS, watcher.dead
+local FAILS, dead, watched = watcher.FAILS, watcher.dead, watcher.watched
 
 t.test("it starts the failover without flags, after three observations", function(site)
   local world = dead(site)
@@ -17,6 +17,69 @@ t.test("without the setting it neither fails over nor pages", function(site)
   t.equal({ world.heal(FAILS).exit_code, world.commands, world.pages }, { 5, {}, {} })
 end)
 
+local function give_up(site, errno)
+  local world = dead(site, "")
+  world.model.db1.probe = t.error "ssh.unreachable"
+  for _, replica in ipairs { world.model.db2, world.model.db3 } do
+    replica.receives, replica.io_error = false, { errno = errno, message = "it has ended" }
+  end
+  return world
+end
+
+t.test("replicas that have used up their attempts to connect confirm a dead host", function(site)
+  local world = give_up(site, 2003)
+  t.equal({ world.heal().exit_code, #world.commands }, { 0, 1 })
+end)
+
+t.test("replicas that have stopped with another error do not", function(site)
+  give_up(site, 1236).refuses "may serve its clients"
+end)
+
+t.test("a full disk pages once with the finding of status, and again in the next outage", function(site)
+  local world = watched(site, "")
+  for outage = 1, 2 do
+    for free = 1, 2 do
+      world.model.db1.probe = { stdout = ("runs\ndisk %d 4096 9 9 /var/lib/mysql\n"):format(free) }
+      t.equal(world.heal(FAILS).exit_code, 5)
+    end
+    t.equal(#world.pages, outage)
+    watcher.has(world.pages[outage], "clients cannot write: db1 cannot commit, because its disk is full")
+    world.model.db1.probe = nil
+    t.equal({ world.heal().exit_code, world.commands }, { 0, {} })
+  end
+end)
+
+t.test("commits that wait for a replica page, unless that passes", function(site)
+  local world = watched(site)
+  local model = world.model
+  model.db2.receives, model.db3.receives = false, false
+  function model.db1.on_databases() model.db2.receives = true end
+  t.equal({ world.heal().exit_code, world.pages }, { 0, {} })
+  model.db2.receives, model.db1.on_databases = false, nil
+  world.refuses "clients cannot write: commits on db1 wait: 0 of 1 acknowledging replicas are connected"
+end)
+
+t.test("only a long wait for a table pages", function(site)
+  local world, seconds = watched(site), 10
+  function world.model.db1.sessions()
+    return { { Id = 7, User = "app", Command = "Query", State = "Waiting for backup lock", Time = seconds, Info = "" } }
+  end
+  t.equal({ world.heal().exit_code, world.pages }, { 0, {} })
+  seconds = 30
+  world.refuses "clients cannot write: on db1, 1 session has waited up to 30 s for a backup lock"
+end)
+
+for _, is_heard in ipairs { true, false } do
+  t.test("a primary without a free connection is called alive, heard: " .. tostring(is_heard), function(site)
+    local world = dead(site)
+    world.model.db1.is_heard = is_heard
+    world.model.db1.error = { code = "mysql.refused", message = "Too many connections (1040)" }
+    world.refuses "Too many connections (1040)"
+    watcher.has(world.pages[1], "It is alive: end idle sessions")
+    t.equal(world.pages[1]:find "SIGKILL", nil)
+  end)
+end
+
 for _, case in ipairs {
   { "db1 may still work: what db2 has received has changed meanwhile", function(world)
     local model = world.model
@@ -25,8 +88,7 @@ for _, case in ipairs {
     end
   end },
   { "db3 does not answer", function(world) world.model.db3.is_down = true end },
-  { "the I/O thread of db3 is stopped, so it does not confirm a failure of db1",
-    function(world) world.model.db3.receives = false end },
+  { "somebody has stopped the I/O thread of db3", function(world) world.model.db3.receives = false end },
   { "db2 still hears the primary db1", function(world) world.model.db1.is_heard = true end },
   { "db3 does not replicate from db1", function(world) world.model.db3.source = nil end },
   { "db3 has mysql_maintenance", function(world) world.inventory = "watched_site/marked.ini" end },

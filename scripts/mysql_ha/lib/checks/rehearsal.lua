@@ -41,13 +41,13 @@ end
 ---@return mysql_ha.Facts
 local function after_death(group, facts, primary, log)
   local dead = { name = primary.name, state = "down", error = "it has died", location = primary.location,
-    is_unreachable = not log and primary.has_ssh or nil,
+    last_poll = memory.poll_of(group, primary.name), is_unreachable = not log and primary.has_ssh or nil,
     has_ssh = log ~= nil, is_stopped = log ~= nil, id = log and primary.id, origin = log and primary.origin,
     log = log or primary.has_ssh and { is_complete = false, why = "its host does not answer by ssh" } or nil }
   local members = list.map(facts.members, function(member)
     if member == primary then return dead end
     local channel = member.replica
-    local is_connected = channel and channel.source == primary.name and channel.io == "running"
+    local is_connected = channel and channel.source == primary.name and channel.io == "running" and not channel.is_paused
     return merge(member, is_connected and { replica = merge(channel, { io = "connecting" }) } or {})
   end)
   local after = merge(facts, { members = members })
@@ -185,34 +185,28 @@ function rehearsal.unattended(group, is_possible)
     obstacle = "its rehearsal has failed: " .. server_text.message(failure.message) }
 end
 
----@param group mysql_ha.Group
----@param deaths mysql_ha.Deaths
----@return string
-local function about_watcher(group, deaths)
-  if not settings.heal.failover then return "Unattended failover is off (settings.mysql_ha.heal.failover)." end
-  local prospect = prospect_of(group, deaths)
-  if prospect.obstacle then return ("No unattended failover would start, because %s."):format(prospect.obstacle) end
-  local start = ("An unattended failover would start if %s died now"):format(deaths.primary.name)
-  if not prospect.obstacle_without_host then return start .. ", also with its host." end
-  return ("%s. If its host died too, none would, because %s."):format(start, prospect.obstacle_without_host)
-end
-
 --- The lines that the doctor prints.
 ---@param group mysql_ha.Group
 ---@return string[]
+---@return string? obstacle  why no unattended failover would start
 function rehearsal.lines(group)
   local run = unfinished.findings(group)[1]
-  if run then return { ("A failover would be refused now, because %s."):format(decision.sentence(run)) } end
+  if run then return { ("A failover would be refused now, because %s."):format(decision.sentence(run)) }, run.text end
   local deaths = rehearse_deaths(group)
-  if not deaths then return { "A failover is not rehearsed, because there is no primary." } end
+  if not deaths then return { "A failover is not rehearsed, because there is no primary." }, "there is no primary" end
   local lines = { ("If %s died now, %s"):format(deaths.primary.name, outcome(deaths.of_server)) }
   if deaths.primary.has_ssh then
     local action = deaths.of_server.action
     lines[2] = action and doubt_about_replay(group:get(action.new))
     table.insert(lines, "If its host died too, " .. outcome(deaths.of_host))
   end
-  table.insert(lines, about_watcher(group, deaths))
-  return lines
+  local prospect = settings.heal.failover and prospect_of(group, deaths)
+  table.insert(lines, not prospect and "Unattended failover is off (settings.mysql_ha.heal.failover)."
+    or prospect.obstacle and ("No unattended failover would start, because %s."):format(prospect.obstacle)
+    or ("An unattended failover would start if %s died now%s."):format(deaths.primary.name,
+      prospect.obstacle_without_host and ". If its host died too, none would, because "
+      .. prospect.obstacle_without_host or ", also with its host"))
+  return lines, prospect and prospect.obstacle or nil
 end
 
 return rehearsal

@@ -104,6 +104,7 @@ end
 ---@return boolean counts  false: nothing shows which of the two values the clients expect
 local function reference(view, rule, member, old)
   local others = list.filter(view:others(member), function(other) return (other.variables or {})[rule.name] ~= nil end)
+  if old and old.state ~= "up" and (old.variables or {})[rule.name] then table.insert(others, old) end
   -- A lossless site needs durable commits, even if its present primary lacks them.
   local follows_old = old ~= nil and list.contains(others, old) and not (rule.is_durability and view.settings.lossless)
   if rule.quality then return better(rule, member, follows_old and { old } or others), true end
@@ -154,8 +155,8 @@ function drift.damage(member)
     count == 1 and "" or "s", cause and " (" .. cause .. ")" or "") or nil
 end
 
---- Compares a member with the old primary. If that one's variables are unknown, the other servers replace it: their
---- most common value counts, their safest durability, and their largest limit.
+--- Compares a member with the old primary, or with the watcher's last poll of it. If its variables are unknown, the
+--- other servers replace it: their most common value counts, their safest durability, and their largest limit.
 ---@param view mysql_ha.View
 ---@param member mysql_ha.Member
 ---@param old mysql_ha.Member?
@@ -163,6 +164,7 @@ end
 function drift.of(view, member, old)
   local found = { damage = drift.damage(member), differences = {}, weight = 0 }
   if not member.variables then return found end
+  old = old and old.last_poll --[[@as mysql_ha.Member]] or old
   local cause = skipping(member)
   if cause then
     found.weight = SKIPS_ERRORS

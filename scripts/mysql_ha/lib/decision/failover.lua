@@ -68,7 +68,7 @@ end
 local function still_heard(view, heard, listener, old)
   local text = ("%s still hears %s%s"):format(listener.name, heard == old and "the primary " or "", heard.name)
   if heard.state ~= "up" then
-    return { server = heard.name, text = ("%s. %s"):format(text, silence.advice_while_heard(heard)),
+    return { server = heard.name, text = ("%s. %s"):format(text, silence.advice(heard)),
       may_pass = heard.is_unreachable }
   end
   local can_switch = heard.writable and switchover.decide(view, { procedure = "switchover" })

@@ -117,17 +117,9 @@ local function without_primary(view)
       .. view:advice_to_start() .. ", or name it: " .. table.concat(choices, "; "))
   end
   if last.state ~= "up" then
-    if last.error:find("Too many connections", 1, true) then
-      return view:finding(last, ("the primary %s. It is alive: end idle sessions, or raise max_connections")
-        :format(silence_of(last)))
-    end
-    if last.is_unreachable and view:listener(last) then
-      return view:finding(last, ("the primary %s, but may be alive: a replica hears it. %s"):format(silence_of(last),
-        silence.advice_while_heard(last)))
-    end
     if last.state == "unknown" or view:listener(last) and not last.disk then
-      return view:finding(last, ("the primary %s, but may be alive%s. If it does not serve its clients, kill it with "
-        .. "SIGKILL"):format(silence_of(last), view:listener(last) and ": a replica hears it" or ""))
+      return view:finding(last, ("the primary %s%s. %s"):format(silence_of(last),
+        view:listener(last) and ", but a replica hears it" or "", silence.advice(last)))
     end
     return with_failover(view, last, "the primary " .. silence_of(last))
   end
@@ -148,6 +140,7 @@ end
 ---@param view mysql_ha.View
 ---@param primary mysql_ha.Member
 ---@return mysql_ha.Finding?
+---@return boolean? is_partial  true: only some sessions wait
 local function of_commits(view, primary)
   local name, state = primary.name, primary.semi_sync or {}
   if primary.disk then
@@ -162,7 +155,7 @@ local function of_commits(view, primary)
     return with_failover(view, primary, ("on %s, %s. Check its disk; if that lasts, it needs a successor"):format(name,
       primary.stalled))
   end
-  return primary.blocked and view:finding(primary, ("on %s, %s"):format(name, primary.blocked))
+  return primary.blocked and view:finding(primary, ("on %s, %s"):format(name, primary.blocked)), not primary.is_jammed
 end
 
 --- What makes the commits of a primary less safe than the site declares.
@@ -255,7 +248,7 @@ local function of_a_replica(view, member)
     source and source.name or topology.address(member), primary.name), words), REPAIRABLE
 end
 
---- The most urgent one comes first.
+--- The most urgent one comes first. `view.outage` becomes the one that keeps the clients from writing.
 ---@param view mysql_ha.View
 ---@return mysql_ha.Finding[]
 function health.findings(view)
@@ -263,7 +256,8 @@ function health.findings(view)
   view.findings = found
   ---@param finding mysql_ha.Finding?
   local function add(finding) found[#found + 1] = finding end
-  if not primary then add(without_primary(view)) end
+  view.outage = not primary and without_primary(view) or nil
+  add(view.outage)
   for _, member in ipairs(view.roles.strays) do
     if primary then
       add(view:finding(member, ("%s and %s are writable"):format(primary.name, member.name),
@@ -273,7 +267,8 @@ function health.findings(view)
     end
   end
   if primary then
-    local ranked, commits = { {}, {}, {}, {}, {}, {} }, of_commits(view, primary)
+    local ranked, commits, is_partial = { {}, {}, {}, {}, {}, {} }, of_commits(view, primary)
+    view.outage = not is_partial and commits or nil
     for _, member in ipairs(view.members) do
       if not member.writable or member.state ~= "up" then
         local finding, rank = of_a_replica(view, member)

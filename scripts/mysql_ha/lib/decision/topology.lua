@@ -16,6 +16,7 @@ local topology = {}
 ---@field reconsider fun(request: mysql_ha.Request): mysql_ha.Decision  a request may name another side of the pair
 ---@field roles mysql_ha.Roles
 ---@field findings mysql_ha.Finding[]
+---@field outage mysql_ha.Finding?
 ---@field earlier_failure mysql_ha.EarlierFailure?
 local View = {}
 View.__index = View

@@ -89,7 +89,8 @@ return function(server, member, seen)
   local all = sessions.read(query, seen.mariadb)
   member.disk, member.lock = sessions.disk(all) or member.disk, sessions.lock(all, member.writable or false)
   if member.writable then
-    member.stalled, member.blocked = stalled(query, member, all, seen.mariadb), sessions.blocked(all)
+    member.stalled = stalled(query, member, all, seen.mariadb)
+    member.blocked, member.is_jammed = sessions.blocked(all)
   end
 
   -- The databases decide whether a server may be promoted, so they are queried even if its sessions were too slow.

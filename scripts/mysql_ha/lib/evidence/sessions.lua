@@ -4,6 +4,9 @@ local settings = require("mysql_ha.library").settings
 
 local sessions = {}
 
+-- Seconds after which a wait for a table counts as an outage. All later statements on that table wait too.
+local JAMMED_AFTER = 30
+
 ---@class mysql_ha.Session
 ---@field id integer
 ---@field user string
@@ -132,13 +135,15 @@ end
 
 ---@param all mysql_ha.Session[]
 ---@return string?  describes the sessions that have waited for long for another one
+---@return boolean? is_jammed
 function sessions.blocked(all)
   local waiters = list.filter(all, function(session)
     local seconds = session.row_wait or waits_for_lock(session) and session.seconds or 0
     return is_client(session) and seconds > settings.max_lag
   end)
   return waiters[1] and ("%d session%s waited up to %d s for %s"):format(#waiters, #waiters == 1 and " has" or "s have",
-    waiters[1].row_wait or waiters[1].seconds, holder_of(all, waiters[1]))
+    waiters[1].row_wait or waiters[1].seconds, holder_of(all, waiters[1])),
+    list.filter(waiters, function(one) return waits_for_lock(one) and one.seconds >= JAMMED_AFTER end)[1] and true
 end
 
 return sessions

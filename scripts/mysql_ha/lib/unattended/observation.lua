@@ -39,6 +39,7 @@ end
 ---@class mysql_ha.Observed
 ---@field facts mysql_ha.Facts  of the last observation
 ---@field result mysql_ha.Decision  about a failover without flags
+---@field is_back boolean?  true: the primary answers again, or there is another one
 ---@field change string?  what has kept the observations from being equal
 
 --- The observations begin `times.query` apart. That also gives a supervisor the time to restart a crashed server.
@@ -55,7 +56,8 @@ function observation.confirm(group, survey, began)
     local later = signs_of(observed.facts.members)
     local change = difference(signs, later)
     signs, equal, observed.change = later, change and 1 or equal + 1, change or observed.change
-    if equal == EQUAL or observed.result.primary then return { facts = observed.facts, result = observed.result } end
+    local is_back = observed.result.primary ~= nil or later["the state of " .. (survey.root or "")] == "up"
+    if equal == EQUAL or is_back then return { facts = observed.facts, result = observed.result, is_back = is_back } end
   end
   return observed
 end

@@ -1,9 +1,13 @@
 -- What mysql_ha.heal requires beyond the decision of a repair. A repair has a person who confirms it; these rules
 -- replace that person.
-local list, ops = require "ops.list", require "ops"
+local list, ops, procedure = require "ops.list", require "ops", require "ops.procedure"
+local transactions, unfinished = require "mysql_ha.lib.transactions", require "mysql_ha.lib.checks.unfinished"
 local settings = require("mysql_ha.library").settings
 
 local restarted = {}
+
+-- A poll is recent for two calls of the timer. The seconds exclude a timer that has paused.
+local MOST_CALLS, MOST_SECONDS = 2, 60
 
 ---@class mysql_ha.Start  What a server has done since its start.
 ---@field uptime integer  in seconds
@@ -56,6 +60,39 @@ function restarted.doubt(start)
   if start.sync_binlog ~= 1 and start.has_logged then
     return ("it has logged transactions since its start. With sync_binlog = %d, they may have the GTIDs of others that "
       .. "a crash has lost"):format(start.sync_binlog)
+  end
+  return nil
+end
+
+--- Whether a silent server cannot have become the primary since a poll: it was down already, while the primary was
+--- writable, and no run has changed it or any roles since.
+---@param group mysql_ha.Group
+---@param poll mysql_ha.Poll?
+---@param name string
+---@return boolean
+function restarted.was_down(group, poll, name)
+  local age = poll and os.time() - poll.time
+  if not poll or poll.calls > MOST_CALLS or age < 0 or age > MOST_SECONDS then return false end
+  if not list.contains(poll.down, name) or group:get(name).rules.in_maintenance then return false end
+  return not list.filter(procedure.sent_changes(age + 1), function(sent)
+    return sent.host == name or group:get(name).aliases[sent.address]
+      or list.contains(unfinished.URGENT.except, sent.procedure)
+  end)[1]
+end
+
+--- Why the primary may lack what a replica has received that only seemed down; nil: its binary log is complete.
+---@param members mysql_ha.Member[]
+---@param poll mysql_ha.Poll
+---@return string?
+function restarted.gap(members, poll)
+  local primary, before = list.filter(members, function(one) return one.name == poll.name end)[1], poll.variables or {}
+  if before.sync_binlog ~= "1" or not list.contains({ "1", "3" }, before.innodb_flush_log_at_trx_commit) then
+    return "a server does not answer, and may have commits that were not on this one's disk"
+  end
+  for _, member in ipairs(primary.state == "up" and members or {}) do
+    local had = member == primary and poll.written or member.log and member.log.gtids or ""
+    local lost = transactions.lacking(had, member.id or "", primary.executed)
+    if lost ~= "" then return ("it lacks %s, which %s had"):format(lost, member.name) end
   end
   return nil
 end

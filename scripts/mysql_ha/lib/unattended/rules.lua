@@ -36,12 +36,11 @@ local function of_replica(view, old, member)
     return member.name .. (member.state ~= "up" and " does not answer" or " does not replicate from " .. old.name)
   end
   local channel = member.replica --[[@as mysql_ha.Channel]]
-  local has_lost = channel.io == "connecting" or channel.io == "stopped" and channel.io_error ~= nil
-  if view.source[member] == old and not has_lost then
-    return ("the I/O thread of %s is %s, so it does not confirm a failure of %s"):format(member.name, channel.io,
-      old.name)
-  end
-  return nil
+  -- The decision has checked that some replica confirms the failure.
+  if view.source[member] ~= old then return nil end
+  if channel.is_paused then return ("the I/O thread of %s waits for space"):format(member.name) end
+  return channel.io == "stopped" and not channel.io_error
+    and ("somebody has stopped the I/O thread of %s"):format(member.name) or nil
 end
 
 ---@param server mysql_ha.Server

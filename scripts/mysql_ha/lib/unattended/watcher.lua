@@ -1,5 +1,7 @@
--- The part of mysql_ha.heal that starts and resumes a failover, and reports why it does not.
-local list, machine, procedure = require "ops.list", require "local", require "ops.procedure"
+-- The part of mysql_ha.heal that polls, starts and resumes a failover, and reports why it does not.
+local list, machine, ops, procedure = require "ops.list", require "local", require "ops", require "ops.procedure"
+local evidence, findings = require "mysql_ha.lib.evidence", require "mysql_ha.lib.findings"
+local settings, topology = require("mysql_ha.library").settings, require "mysql_ha.lib.decision.topology"
 local decision, groups = require "mysql_ha.lib.decision", require "mysql_ha.lib.group"
 local memory, rules = require "mysql_ha.lib.unattended.memory", require "mysql_ha.lib.unattended.rules"
 local observation = require "mysql_ha.lib.unattended.observation"
@@ -16,23 +18,48 @@ local EXIT_FAILED, EXIT_REFUSED = 2, 5
 ---@class mysql_ha.Watcher
 ---@field group mysql_ha.Group
 ---@field known mysql_ha.Memory
+---@field primary mysql_ha.Member?  of this poll: the server that the replicas follow, if it is writable
 local Watcher = {}
 Watcher.__index = Watcher
+
+---@param primary mysql_ha.Member
+---@param survey table
+---@return mysql_ha.Poll
+local function poll_of(primary, survey)
+  return { name = primary.name, time = os.time(), calls = 0, version = primary.version, variables = primary.variables,
+    written = topology.own(primary.executed, primary),
+    down = topology.names(list.filter(survey.members, findings.is_down)) }
+end
 
 --- Records a poll.
 ---@param group mysql_ha.Group
 ---@param survey table
 ---@return mysql_ha.Watcher
 local function open(group, survey)
-  local known, primary = memory.read(group), survey.by_name[survey.primary or ""]
-  if memory.is_outdated(known) then known.semi_sync_on = nil end
+  local known, seen = memory.read(group), survey.by_name[survey.root or ""]
+  local primary = seen and seen.writable and evidence.of_server(group:get(seen.name), seen) or nil
+  if memory.is_outdated(known) then known.semi_sync_on, known.primary = nil, nil end
+  if known.primary then known.primary.calls = known.primary.calls + 1 end
   -- A primary that dies during the poll shows only a part of its state.
-  if primary and not primary.error then
+  if primary and primary.state == "up" and not seen.error then
     known.semi_sync_on = (primary.semi_sync or {}).primary_active and primary.name or nil
+    if primary.variables or not primary.unread then known.primary = poll_of(primary, survey) end
   end
   known.polled_at = os.time()
   memory.write(group, known)
-  return setmetatable({ group = group, known = known }, Watcher)
+  return setmetatable({ group = group, known = known, primary = primary }, Watcher)
+end
+
+--- The finding of `status` if the writable primary of this poll cannot commit. A wait that passes by itself is none.
+---@return string?
+function Watcher:outage()
+  if not decision.decide({ members = { self.primary }, selection = "" }, settings).outage then return nil end
+  ops.sleep(settings.times.query)
+  local survey = self.group:survey()
+  -- The next call deals with a primary that has failed meanwhile.
+  if not list.contains(survey.writable, self.primary.name) then return nil end
+  local outage = decision.decide(evidence.read(self.group, nil, survey), settings).outage
+  return outage and "clients cannot write: " .. decision.sentence(outage)
 end
 
 ---@param changes mysql_ha.Memory
@@ -52,7 +79,7 @@ end
 ---@param reason string
 function Watcher:report(reason)
   local clause, reported = reason:match("^(.-)[:;.] ") or reason, self.known.reported or {}
-  if reported[clause] then return end
+  if reported[clause] or not settings.heal.failover then return end
   local is_sent = procedure.notify { procedure = "mysql_ha.heal", summary = "Keep a primary writable",
     hosts = self.group.names, uses = groups.USES, error = reason }
   if is_sent then self:remember { reported = merge(reported, { [clause] = true }) } end
@@ -109,7 +136,12 @@ end
 function Watcher:obstacle(observed)
   local run, action = unfinished.findings(self.group)[1], observed.result.action
   if run then return decision.sentence(run) end
-  if not action then return decision.sentence(observed.result.refusal) end
+  local refusal, outage = observed.result.refusal, observed.result.outage
+  -- A primary that refuses opshost is alive, and the finding of `status` has its error.
+  local refuses = list.filter(observed.facts.members, function(member)
+    return member.state == "unknown" and outage ~= nil and member.name == outage.server
+  end)[1]
+  if not action then return decision.sentence(refuses and outage or refusal) end
   if observed.change then return ("%s may still work: %s has changed meanwhile"):format(action.old, observed.change) end
   if (self.known.starts or 0) >= MOST_STARTS then
     return ("the failover of %s has not succeeded, and is not started again. `%s` names the next command")
@@ -125,7 +157,7 @@ end
 ---@return mysql_ha.Healing
 function Watcher:fail_over(survey, began)
   local observed = observation.confirm(self.group, survey, began)
-  if observed.result.primary then return {} end
+  if observed.is_back then return { is_back = true } end
   local obstacle = self:obstacle(observed)
   if obstacle then return { refusal = "no unattended failover, because " .. obstacle } end
   self:remember { starts = (self.known.starts or 0) + 1 }

@@ -15,6 +15,10 @@ END
 ha status
 exits 2 "a watcher that has never polled"
 mentions "no unattended failover would start, because mysql_ha.heal has not polled these servers."
+ha doctor
+exits 2 "the doctor of that watcher"
+mentions "- unattended differs: mysql_ha.heal has not polled these servers."
+q db3 "SET GLOBAL time_zone = '+08:00'"
 ha heal
 exits 0 "a poll"
 same "its runs" 0 "$("$OPSHOST" runs --json | jq length)"
@@ -22,6 +26,7 @@ ha status
 exits 0 "the status after it"
 mentions "Warning: if the host of db1 died, no unattended failover would start, because only a person could fence db1"
 ha doctor
+exits 0 "the doctor after it"
 mentions "An unattended failover would start if db1 died now. If its host died too, none would"
 
 primary_dies
@@ -34,6 +39,7 @@ serves db2 1 db3
 ha heal
 ha status
 mentions "no unattended failover would start, because "
+q db3 "SET GLOBAL time_zone = SYSTEM"
 ha rejoin --target db1
 exits 0 "the rejoin"
 
