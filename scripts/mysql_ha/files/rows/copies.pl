@@ -72,7 +72,26 @@ sub add_units {
   }
 }
 
-# Whether a later write has given a unit that the accident has damaged a third value.
+# The units in groups that share no column, each as { units, names }. A generated column joins those that it is made of.
+sub unit_groups {
+  my ($table) = @_;
+  my @groups;
+  for my $unit (@{$table->{units}}) {
+    my (%names, @queue);
+    for (@queue = @$unit; my $column = shift @queue; ) {
+      push @queue, grep { index($column->{expression}, name($_->{name})) >= 0 } @{$table->{columns}}
+        unless $names{$column->{name}}++;
+    }
+    my $meets = sub { grep { $names{$_} } @{$_[0]{names}} };
+    my @met = grep { $meets->($_) } @groups;
+    @groups = grep { not $meets->($_) } @groups;
+    $names{$_} = 1 for map { @{$_->{names}} } @met;
+    push @groups, { units => [map({ @{$_->{units}} } @met), $unit], names => [sort keys %names] };
+  }
+  return @groups;
+}
+
+# Whether a later write has given a unit that the accident has damaged a third value. The units are of a table or a group.
 sub is_contested {
   my ($table, $before, $after, $later) = @_;
   my @tests = map {

@@ -69,7 +69,7 @@ sub after_and_live {
     . same_key("live", "new", key_of($table));
 }
 
-# A row with a later write is "merged": it is the live row, with the old values in the columns that are still damaged.
+# A row with a later write is "merged": it is the live row, with the old values in the columns that can be restored.
 sub want_changed_rows {
   my ($table) = @_;
   my $is_due = is_due($table);
@@ -88,7 +88,7 @@ sub want_changed_rows {
     map({ want($table, "c.row_id", "live", "$_->[0] WHERE $_->[1] AND (" . is_merged() . "$is_kept)") }
       with_live_row($table, "STRAIGHT_JOIN")),
     map { "UPDATE $merged\n  SET " . field("live", $_) . " = " . copied("old", $_)
-      . " WHERE c.table_id = $table->{id} AND " . is_damaged($_) } @{$table->{damaged}};
+      . " WHERE c.table_id = $table->{id} AND " . is_restorable($_) } @{$table->{damaged}};
 }
 sub side_of_wanted { wanted($_[0]) . " $_[1] ON " . row_id($_[1]) . " = c.row_id" }
 
@@ -316,5 +316,9 @@ sub take_back_procedure {
       "SET attempt = attempt + 1", "SET foreign_key_checks = 0, time_zone = '+00:00'")
     . one_attempt($site, @tables) . "LEAVE attempts;\nEND; END LOOP;\n"
     . statements("SET foreign_key_checks = 1",
-      "SELECT inserted, updated, deleted, COUNT(*) AS left_rows FROM left_rows") . "END";
+      "SELECT inserted, updated, deleted, COUNT(*) AS left_rows FROM left_rows",
+      # The run's exit code has reported those that it knew.
+      only_if("(SELECT COUNT(*) FROM left_rows WHERE reason = 'partly restored') > $site->{partly_restored}",
+        "SIGNAL SQLSTATE '45000' SET MESSAGE_TEXT = 'The changes are committed, but further rows are only partly "
+          . "restored. See left_rows'")) . "END";
 }

@@ -220,11 +220,14 @@ my $create = sub {
 my $keyless = join ", ", 0, map { $_->{id} } grep { not $_->{key} } @tables;
 run($create->("restored", ""), $create->("skipped", "reason VARCHAR(20), "),
   $create->("interleaved", "is_contested BOOL, "), $create->("twins", "twin BINARY(32), KEY (table_id, twin), "),
+  "DROP TABLE IF EXISTS left_rows",
   $create->("left_rows", "table_schema VARCHAR(64), table_name VARCHAR(64), reason VARCHAR(20), "
-    . "row_before LONGTEXT, row_after LONGTEXT, row_now LONGTEXT, "),
+    . "row_before LONGTEXT, row_after LONGTEXT, row_now LONGTEXT, contested_columns LONGTEXT, "),
+  "CREATE TABLE IF NOT EXISTS contested (table_id INT, row_id BIGINT, column_name VARCHAR(64) COLLATE utf8mb4_bin, "
+    . "PRIMARY KEY (table_id, row_id, column_name)) ENGINE = InnoDB",
   "CREATE TABLE IF NOT EXISTS hashes (table_id INT, hash BINARY(32), total BIGINT, PRIMARY KEY (table_id, hash)) "
     . "ENGINE = InnoDB",
-  map({ "DELETE FROM $_" } qw(skipped left_rows twins hashes)),
+  map({ "DELETE FROM $_" } qw(skipped twins hashes)),
   "INSERT INTO hashes SELECT table_id, COALESCE(before_hash, after_hash), SUM(action = 'delete') FROM changes "
     . "WHERE table_id IN ($keyless) GROUP BY 1, 2",
   map({ find_twins($_) } grep { $_->{has_twins} } @tables),
@@ -232,8 +235,11 @@ run($create->("restored", ""), $create->("skipped", "reason VARCHAR(20), "),
   $decide . "CALL decide()", "DROP PROCEDURE decide");
 
 my %counts;
-$counts{$_->[0]}{$_->[1]} = $_->[2] for run("SELECT table_id, COALESCE(reason, IF(action = 'replace', 'update', "
-  . "action)), COUNT(*) FROM changes LEFT JOIN skipped USING (table_id, row_id) GROUP BY 1, 2");
+$counts{$_->[0]}{$_->[1]} = $_->[2] for run("SELECT table_id, COALESCE(l.reason, s.reason, IF(action = 'replace', "
+  . "'update', action)), COUNT(*) FROM changes LEFT JOIN skipped s USING (table_id, row_id) "
+  . "LEFT JOIN left_rows l USING (table_id, row_id) GROUP BY 1, 2");
+$site{partly_restored} = 0;
+$site{partly_restored} += $_->{"partly restored"} // 0 for values %counts;
 my @reviewed = grep { $counts{$_->{id}}{"no transactions"} and not $_->{has_unsafe_triggers} } @tables;
 write_file("review.sql", comment("Statements for tables without transactions. Nothing checks their result.",
     "Where a table has a key, they change only rows that are still as the accident has left them."),

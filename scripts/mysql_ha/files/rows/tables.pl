@@ -26,7 +26,7 @@ sub session {
   return sprintf <<'SQL', sql_mode();
 SET NAMES utf8mb4;
 SET time_zone = '+00:00', sql_mode = '%s',
-  autocommit = 1, unique_checks = 1, sql_safe_updates = 0, sql_big_selects = 1,
+  autocommit = 1, unique_checks = 1, group_concat_max_len = 1048576, sql_safe_updates = 0, sql_big_selects = 1,
   sql_select_limit = 18446744073709551615, optimizer_switch = 'semijoin=off,materialization=off';
 /*M! SET max_statement_time = 0, optimizer_switch = 'subquery_cache=off,exists_to_in=off' */;
 /*!50708 SET max_execution_time = 0 */;

@@ -1,5 +1,6 @@
 # The SQL that decides which rows a take-back restores. It writes every other changed row into `skipped`, with a reason.
-# A row without one is "pending". Leaving a row can force another one to be left, so the rules repeat until none does.
+# A row without one is "pending", but its columns in `contested` stay as they are.
+# Leaving a row can force another one to be left, so the rules repeat until none does.
 #
 # Each statement is an INSERT ... SELECT, which with READ COMMITTED locks no live row.
 #
@@ -48,17 +49,40 @@ sub is_exact { "c.$_[1]_hash = " . hash_of($_[2], @{$_[0]{captured}}) }
 # Whether a column of the live row still has the value that the accident has put there.
 sub is_damaged { "(" . same_values("live", "new", $_[0]) . " AND NOT " . same_values("old", "new", $_[0]) . ")" }
 
-# Skips the rows that need nothing, and those in which a later write has changed what the accident has damaged.
+# Whether the script leaves one of these columns of a row, or any column. The table is an expression for its id.
+sub is_held {
+  my ($table_id, $row_id, @columns) = @_;
+  return "EXISTS (SELECT 1 FROM contested k WHERE k.table_id = $table_id AND k.row_id = $row_id"
+    . (@columns ? " AND k.column_name IN (" . join(", ", map { literal($_->{name}) } @columns) . "))" : ")");
+}
+sub is_restorable { "(" . is_damaged($_[0]) . " AND NOT " . is_held(qw(c.table_id c.row_id), $_[0]) . ")" }
+
+# Lists the damaged columns that a later write has changed, with those that have to stay together with them.
+sub find_contested {
+  my ($table) = @_;
+  my %is_damaged = map { $_->{name} => 1 } @{$table->{damaged}};
+  return map {
+    my $names = join " UNION ALL ", map { "SELECT " . literal($_) . " AS name" } @{$_->{names}};
+    "INSERT INTO contested SELECT c.table_id, c.row_id, n.name FROM " . after_and_live($table) . " STRAIGHT_JOIN "
+      . side($table, "before", "old") . " STRAIGHT_JOIN ($names) n\n  WHERE c.table_id = $table->{id} AND NOT "
+      . is_restored() . " AND " . is_contested($_, qw(old new live));
+  } grep { grep { $is_damaged{$_} } @{$_->{names}} } unit_groups($table);
+}
+
+# Skips the rows that need nothing, and those in which later writes have changed all that the accident has damaged.
 sub compare_by_key {
   my ($table) = @_;
+  # review.sql restores only whole rows.
+  my $has_rest = join "\n      OR ", "FALSE", map { is_restorable($_) } $table->{obstacle} ? () : @{$table->{chosen}};
   my $verdict = join "\n    WHEN ", "CASE",
     is_restored() . " OR " . is_as($table, qw(before old)) . " THEN 'as before'",
     is_listed("interleaved", " AND l.is_contested") . " THEN 'changed since'",
     "NOT " . is_exact($table, qw(before old)) . " THEN 'not exact'",
     is_as($table, qw(after new)) . " THEN NULL",
     "c.action = 'insert' THEN 'key reused'",
-    "c.action = 'delete' OR " . is_gone($table) . " OR NOT " . is_exact($table, qw(after new))
-      . "\n      OR " . is_contested($table, qw(old new live)) . " THEN 'changed since'",
+    "c.action = 'delete' OR " . is_gone($table) . " OR NOT " . is_exact($table, qw(after new)) . " THEN 'changed since'",
+    is_contested($table, qw(old new live)) . " THEN IF(" . is_held(qw(c.table_id c.row_id))
+      . " AND ($has_rest), NULL, 'changed since')",
     "NOT (" . join("\n      OR ", map { is_damaged($_) } writable(@{$table->{columns}})) . ") THEN 'as before' END";
   return map {
     my $other = $_->[1] =~ /<> 'delete'/ ? side($table, "after", "new") : side($table, "before", "old");
@@ -106,8 +130,13 @@ sub skip {
 
 sub columns_named { map { +{ name => $_ } } @{$_[0]} }
 sub has_values { my $alias = shift; join " AND ", map { field($alias, $_) . " IS NOT NULL" } @_ }
-# Whether one side has values in the columns that the other side lacks.
-sub only_in { my $alias = shift; has_values($alias, @_) . " AND (" . same_key("old", "new", @_) . ") IS NOT TRUE" }
+# Whether one side has values in the columns that the other side lacks, and the script restores these columns.
+sub only_in {
+  my $alias = shift;
+  return has_values($alias, @_) . " AND (" . same_key("old", "new", @_) . ") IS NOT TRUE AND NOT "
+    . is_held(qw(c.table_id c.row_id), @_);
+}
+sub restores { is_pending(@_[0, 1]) . " AND NOT " . is_held($_[0]{id}, @_[1 .. $#_]) }
 
 sub refers {
   my ($child, $parent, $key) = @_;
@@ -122,7 +151,7 @@ sub will_change {
   return "FALSE" if not $table or $table->{obstacle} or not $table->{key} or not has_columns($table, @$columns);
   my $is_undamaged = join " AND ", map { field("former", $_) . " <=> " . field("mine", $_) } @$columns;
   return "EXISTS (SELECT 1 FROM " . side_table("after", $table) . " mine WHERE "
-    . same_key("mine", $alias, key_of($table)) . " AND " . is_pending($table, row_id("mine"))
+    . same_key("mine", $alias, key_of($table)) . " AND " . restores($table, row_id("mine"), @$columns)
     . "\n      AND NOT EXISTS (SELECT 1 FROM " . side_table("before", $table) . " former WHERE " . row_id("former")
     . " = " . row_id("mine") . " AND ($is_undamaged OR " . ($keeps // "FALSE") . ")))";
 }
@@ -169,7 +198,7 @@ sub parent_rules {
   # A parent that the accident has deleted is the same one only with the same bytes.
   my $is_same = !$parent->{is_comparable} ? "FALSE" : "(" . reason_is($parent, $id, " AND s.reason = 'as before'")
     . " OR EXISTS ($remains)) AND " . $live->(" AND " . same_key("live", "former", key_of($parent)));
-  my $is_lost = "NOT EXISTS ($former AND (" . is_pending($parent, $id) . " OR $is_same))";
+  my $is_lost = "NOT EXISTS ($former AND (" . restores($parent, $id, @referenced) . " OR $is_same))";
   return skip($table, "parent reused", $needs_parent, "EXISTS ($former)", $is_lost, $one_stays),
     skip($table, "parent missing", $needs_parent, "IF(EXISTS ($former), $is_lost, NOT $one_stays)");
 }
@@ -236,16 +265,20 @@ sub readable {
   return "IF($is_absent, NULL, JSON_OBJECT(" . join(", ", @members) . "))";
 }
 
-# Lists the rows that are left. $now is the expression for the live row, which the joins may provide.
+# Lists the rows that are left, in whole or in part. $now is the expression for the live row, which the joins may provide.
 sub list_rows {
   my ($table, $now, $joins, $condition) = @_;
   my @sides = map { readable($_, row_id($_) . " IS NULL", @{$table->{captured}}) } qw(old new);
   my $names = join ", ", map { literal($_) } @$table{qw(schema table)};
-  return "INSERT INTO left_rows SELECT c.table_id, c.row_id, $names, s.reason,\n    "
-    . join(",\n    ", @sides, $now) . "\n"
-    . "  FROM skipped s STRAIGHT_JOIN changes c ON c.table_id = s.table_id AND c.row_id = s.row_id\n"
+  my $contested = "(SELECT GROUP_CONCAT(k.column_name ORDER BY k.column_name SEPARATOR ', ') FROM contested k "
+    . "WHERE k.table_id = c.table_id AND k.row_id = c.row_id)";
+  my $reason = "COALESCE(NULLIF(s.reason, 'as before'), 'partly restored')";
+  return "INSERT INTO left_rows SELECT c.table_id, c.row_id, $names, $reason,\n    "
+    . join(",\n    ", @sides, $now, $contested) . "\n"
+    . "  FROM changes c LEFT JOIN skipped s ON c.table_id = s.table_id AND c.row_id = s.row_id\n"
     . "    LEFT JOIN " . side($table, "before", "old") . " LEFT JOIN " . side($table, "after", "new") . " $joins\n"
-    . "  WHERE s.table_id = $table->{id} AND s.reason <> 'as before' AND $condition";
+    . "  WHERE c.table_id = $table->{id} AND (s.reason <> 'as before' OR " . is_held(qw(c.table_id c.row_id))
+    . ") AND $condition";
 }
 
 sub list_by_key {
@@ -276,6 +309,8 @@ sub decide_procedure {
   return "CREATE PROCEDURE decide() SQL SECURITY INVOKER BEGIN\n" . statements(
       "DECLARE newly_left, found_count BIGINT",
       map({ "DELETE FROM $_ WHERE table_id IN ($ids)" } qw(skipped left_rows)),
+      "DELETE c FROM contested c WHERE c.table_id IN ($ids) AND NOT " . is_restored(),
+      map({ find_contested($_) } grep { $_->{key} } @tables),
       map { ($_->{key} ? compare_by_key($_) : compare_by_value($_), added_columns_rule($_), trigger_rule($_)) } @tables)
     . "REPEAT\nSET newly_left = 0;\n" . statements(map { ($_, "SET newly_left = newly_left + ROW_COUNT()") } @rules)
     . "UNTIL newly_left = 0 END REPEAT;\n" . statements(map { list_left_rows($_) } @tables) . "END";

@@ -179,9 +179,9 @@ function take_back.report(ctx, copy, sums)
   end
   ctx:log(("When you are done, drop the schema %s, and delete %s."):format(copy.schema, copy.folder))
   if sums.left > 0 then
-    ctx:found(("the script leaves %d of the changed rows. Run it, and then correct these by hand: %s.left_rows on %s "
-      .. "has each with its reason, and its values before the accident, after it, and now"):format(sums.left,
-      copy.schema, copy.primary))
+    ctx:found(("the script leaves %d of the changed rows, in whole or in part. Run it, and then correct these by "
+      .. "hand: %s.left_rows on %s has each with its reason, its contested columns, and its values before the "
+      .. "accident, after it, and now"):format(sums.left, copy.schema, copy.primary))
   end
   return { restored = sums.restored, inserted = sums.inserted, updated = sums.updated, deleted = sums.deleted,
     as_before = sums.as_before, left = sums.left, script = script, review = review }

@@ -13,8 +13,9 @@ def folded(row, column):
     return row[column].lower() if row and row[column] is not None else None
 
 
-def is_contested(old, new, later):
-    return any(len({old[column], new[column], later[column]}) == 3 for column in old if column not in SET_BY_SERVER)
+def contested_columns(old, new, later):
+    return [column for column in old
+            if column not in SET_BY_SERVER and len({old[column], new[column], later[column]}) == 3]
 
 
 def differing_keys(table, one, other):
@@ -37,7 +38,7 @@ def without_accident(tables, before, was, became, earlier):
             mine = rows.get(key)
             if mine == old.get(key):
                 rows[key] = new.get(key)
-            elif mine and key in old and key in new and not is_contested(mine, old[key], new[key]):
+            elif mine and key in old and key in new and not contested_columns(mine, old[key], new[key]):
                 rows[key] = {column: mine[column] if old[key][column] == value else value
                              for column, value in new[key].items()}
             else:
@@ -54,7 +55,7 @@ def with_generated(row):
 
 
 class Model:
-    """`restored` and `left` are sets of (table, key), and `final` has the rows after the script."""
+    """`restored`, `partly` and `left` are sets of (table, key), and `final` has the rows after the script."""
 
     def __init__(self, tables, before, after, now, contested):
         self.tables, self.before, self.after, self.now, self.contested = tables, before, after, now, contested
@@ -74,7 +75,8 @@ class Model:
             if not harmful:
                 break
             self.restored -= harmful
-        self.left = self.changed - self.as_before - self.restored
+        self.partly = {one for one in self.restored if self.held(one)}
+        self.left = self.changed - self.as_before - self.restored | self.partly
 
     @staticmethod
     def row(state, one):
@@ -82,6 +84,10 @@ class Model:
 
     def sides(self, one):
         return [self.row(state, one) for state in (self.before, self.after, self.now)]
+
+    def held(self, one):
+        sides = self.sides(one)
+        return contested_columns(*sides) if all(sides) else []
 
     def verdict(self, one):
         table, key = one
@@ -91,7 +97,10 @@ class Model:
             return "leave" if key[0] in used or (table, None) in self.contested else "restore"
         if live == old:
             return "as before"
-        if one in self.contested or live != new and (not (old and new and live) or is_contested(old, new, live)):
+        if one in self.contested or live != new and not (old and new and live):
+            return "leave"
+        if self.held(one) and all(self.target(one)[column] == live[column]
+                                  for column in live if column not in SET_BY_SERVER):
             return "leave"
         if live != new and with_generated(live) == self.target(one):
             return "as before"
@@ -144,6 +153,7 @@ class Model:
 
     def harms(self, table, key):
         old, new, _ = self.sides((table, key))
+        old = old and {**old, **{column: new[column] for column in self.held((table, key))}}
         value = table.unique and folded(old, table.unique)
         if value and value != folded(new, table.unique):
             claims = self.having(self.final, table, table.unique, value) + self.losers(table, table.unique, value)

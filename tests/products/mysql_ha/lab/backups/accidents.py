@@ -270,7 +270,7 @@ def updatable(model):
             for table, key in sorted(rows, key=lambda one: (one[0].sql, one[1]))]
 
 
-def visit_beside(model, command):
+def visit_beside(model, command, expected):
     rows = [(table, model.now[table.sql][key], where) for table, key, where in updatable(model)
             if model.before[table.sql][key]["visits"] == model.after[table.sql][key]["visits"]]
     visits = 0
@@ -287,8 +287,8 @@ def visit_beside(model, command):
             row["visits"] = b"%d" % (int(row["visits"]) + server.rowcount)
             visits += 1
     print(f"{visits} visits in {len(rows)} rows")
-    if process.returncode:
-        sys.exit("the command has failed")
+    if process.returncode != expected:
+        sys.exit(f"the command has ended with {process.returncode}")
 
 
 def compare(what, expected, seen):
@@ -301,20 +301,20 @@ def compare(what, expected, seen):
 
 
 def check_list(model, schema):
-    def summary(table, *rows):
-        rows = rows if table.key else rows[:2]
+    def summary(table, is_partly, *rows):
+        # The script changes a partly restored row after it has listed it.
+        rows = rows if table.key and not is_partly else rows[:2]
         return table.sql, tuple(row and tuple(str(row[column]) for column in (*table.key, "n")) for row in rows)
 
     def decoded(row):
         return row and {column: row[column] and row[column].decode("utf-8", "replace") for column in row}
 
-    expected = collections.Counter(summary(one[0], *(decoded(model.row(state, one))
-                                                     for state in (model.before, model.after, model.now)))
+    expected = collections.Counter(summary(one[0], one in model.partly, *map(decoded, model.sides(one)))
                                    for one in model.left)
     by_name = {table.sql: table for table in model.tables}
     server.execute(f"SELECT table_schema, table_name, reason, row_before, row_after, row_now FROM {schema}.left_rows")
     rows = server.fetchall()
-    seen = collections.Counter(summary(by_name[quoted(row[0].decode(), row[1].decode())],
+    seen = collections.Counter(summary(by_name[quoted(row[0].decode(), row[1].decode())], row[2] == b"partly restored",
                                        *(text and json.loads(text) for text in row[3:])) for row in rows)
     if seen != expected:
         sys.exit(f"not listed: {list(expected - seen)[:5]}\nlisted in vain: {list(seen - expected)[:5]}")
@@ -328,13 +328,16 @@ def main(mode, *arguments):
     else:
         with open("accidents.pickle", "rb") as file:
             states = pickle.load(file)
+    foreseen = states.pop("foreseen", None)
     model = Model(**states)
+    if mode == "listed":
+        foreseen = len(model.partly)
     if mode == "disturb":
         for table, _, where in updatable(model)[:1]:
             server.execute(f"UPDATE {table.sql} SET n = 77 WHERE {where}")
         states["now"] = snapshot(model.tables)
     elif mode == "beside":
-        visit_beside(model, arguments)
+        visit_beside(model, arguments, int(len(model.partly) > foreseen))
     elif mode in ("listed", "restored"):
         compare(mode, model.final if mode == "restored" else model.now, snapshot(model.tables))
         check_list(model, *arguments)
@@ -342,7 +345,7 @@ def main(mode, *arguments):
         plain = [table for table in model.tables if table.engine != "InnoDB"]
         compare(mode, {table.sql: model.reviewed(table) for table in plain}, snapshot(plain))
     with open("accidents.pickle", "wb") as file:
-        pickle.dump(states, file)
+        pickle.dump(dict(states, foreseen=foreseen), file)
 
 
 main(*sys.argv[1:])

@@ -24,7 +24,7 @@ take_generated_back() {
   accidents disturb
   accidents beside "$LAB_HA_ON" db1 sh -c "$command"
   holds "the result" accidents restored "$schema"
-  on db1 sh -c "$command"
+  accidents beside "$LAB_HA_ON" db1 sh -c "$command"
   holds "a second time" accidents restored "$schema"
   review=/var/lib/opshost-$schema/review.sql
   [[ ! -e $LAB_HA_DIR/db1$review ]] || on db1 sh -c "${command%<*}<$review"
