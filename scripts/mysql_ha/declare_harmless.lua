@@ -39,7 +39,7 @@ end
 -- One statement, so that neither a write nor the death of opshost comes between the check and the new state.
 local RESET = [[
 BEGIN NOT ATOMIC
-  IF @@GLOBAL.gtid_binlog_state <> @before OR @@GLOBAL.read_only + 0 = 0 THEN
+  IF @@GLOBAL.gtid_binlog_state <> @before OR CONCAT(@@GLOBAL.read_only) IN ('0', 'OFF') THEN
     SIGNAL SQLSTATE '45000' SET MESSAGE_TEXT = 'the server is writable, or has just written something';
   END IF;
   RESET MASTER;

@@ -127,8 +127,8 @@ end
 ---@param donor mysql_ha.Server
 ---@return boolean
 local function is_position_stale(donor)
-  return donor:is_mariadb() and donor.db:query("SELECT 1 FROM DUAL WHERE @@GLOBAL.read_only + 0 = 0 OR "
-    .. "@@GLOBAL.gtid_current_pos <> @@GLOBAL.gtid_slave_pos")[1] ~= nil
+  return donor:is_mariadb() and (donor:is_writable()
+    or donor.db:query("SELECT 1 FROM DUAL WHERE @@GLOBAL.gtid_current_pos <> @@GLOBAL.gtid_slave_pos")[1] ~= nil)
 end
 
 ---@param ctx ops.procedure.Context

@@ -112,12 +112,13 @@ function M.database_output(container, world)
   local side = survey.database_side(world.swarm, container)
   if side.is_unknown then return false, side.error end
   if not side.server_runs then return nil, side.error or "its server does not run" end
-  local text, problem = output_of(world, container, survey.batch_client("SELECT @@global.read_only + 0 AS value"))
+  local text, problem = output_of(world, container, survey.batch_client("SELECT @@global.read_only AS value"))
   local row = answers.rows(text or "")[1]
   if not row or not row.value then return false, problem or "the client prints no table with --batch" end
   local processes, why = output_of(world, container, site.commands.database_processes)
   if not processes then return false, why end
-  return (row.value == "0") == (side.role == "RW"), ("[%s], read_only = %s"):format(side.role, row.value)
+  local is_writable = row.value == "0" or row.value == "OFF"
+  return is_writable == (side.role == "RW"), ("[%s], read_only = %s"):format(side.role, row.value)
 end
 
 ---@param container any

@@ -67,7 +67,7 @@ function M.ask_database(server)
   return {
     version = row.version:match("^[%d.]+"), is_mariadb = row.version:find("MariaDB", 1, true) ~= nil,
     charset = row.charset, lower_case = tonumber(row.lower_case),
-    is_read_only = tonumber(row.is_read_only) == 1 or row.is_read_only == "ON",
+    is_read_only = row.is_read_only ~= nil and tonumber(row.is_read_only) ~= 0 and row.is_read_only ~= "OFF",
   }
 end
 

@@ -32,7 +32,8 @@ function M.server(machine, port, identity)
     local read_only = text and text:match("read_only: (%w+)")
     side.container_runs, side.server_runs = true, read_only ~= nil
     if read_only then
-      side.role, side.replication = read_only == "0" and "RW" or "RO", answers.replication(text)
+      side.role = (read_only == "0" or read_only == "OFF") and "RW" or "RO"
+      side.replication = answers.replication(text)
     elseif problem and problem:find("ERROR 200[23]") then
       side.error = "its server does not answer"
     else

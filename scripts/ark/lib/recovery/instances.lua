@@ -158,7 +158,7 @@ local function look(db, side)
     return side
   end
   side.server_runs, side.replication = true, row.replication
-  side.role = tostring(row.read_only) == "0" and "RW" or "RO"
+  side.role = (tostring(row.read_only) == "0" or row.read_only == "OFF") and "RW" or "RO"
   return side
 end
 
