@@ -98,7 +98,8 @@ local function declare_manifests(module, check_context)
     touches = "the cluster",
     doc = "Ensure that Kubernetes objects are applied, and that their Deployments, StatefulSets and DaemonSets are"
       .. " rolled out. It waits until its Jobs are complete, and leaves out Helm's delete, rollback and test hooks,"
-      .. " unless the manifest has nothing else. An undo restores the old objects as Cluster:undo_apply does, and"
+      .. " unless the manifest has nothing else. It refuses to take an object over from `kubectl apply` if fields"
+      .. " would stay that kubectl would remove. An undo restores the old objects as Cluster:undo_apply does, and"
       .. ' waits too. `uses` needs k8s = "destroy"',
     example = [[
 local cluster = require("k8s").connect { context = "prod", namespace = "shop" }

@@ -42,6 +42,8 @@ module.record("Applied", "The result for one object", {
   { "action", '"created"|"configured"|"unchanged"', "what was done, or for `diff` would be done", required = true },
   { "diff", "string", "the difference in the format of `diff -u`; nil if there is none, or it is unknown" },
   { "no_undo", "string", "only from `diff`: why `undo_apply` would not revert all of this change; nil if it would" },
+  { "leftovers", "string", "only from `diff`: the fields of the last `kubectl apply` that the manifest lacks, and that "
+    .. "a first `apply` would keep" },
 })
 
 --- The result of a dry run that changes the strategy, or nil and the server's refusal; nil: the manifest changes none.
@@ -164,7 +166,12 @@ local function apply_one(item, options)
   local age = preview.age(object)
   local result, more, states = judge_as_only_owner(item, options)
   if result.action == "unchanged" and not preview.is_planned(object) then return result end
-  hand_over.warn_of_leftovers(item, states.before, options)
+  local leftovers = hand_over.leftovers(item, states.before, options)
+  if leftovers then
+    native.warn(("%s keeps fields that `kubectl apply` set and this manifest lacks: %s. To remove them, apply the "
+      .. "manifest once with them and then without, or use `set` with ops.null"):format(handles.name_of(object),
+      leftovers))
+  end
   local note = undo_note.add(item, options.manager, states)
   local written = change.transmit(item.handle, "apply", item.body, more)
   if native.is_plan() then
@@ -240,7 +247,7 @@ module.method("Cluster", { "diff",
     return (each(handles.state_of(self), manifest, options, function(item)
       local function look()
         local result, _, states = judge(item, options)
-        hand_over.warn_of_leftovers(item, states.before, options)
+        result.leftovers = hand_over.leftovers(item, states.before, options)
         result.no_undo = result.action ~= "unchanged" and undo_note.obstacle(item, options.manager, states) or nil
         return result
       end

@@ -10,7 +10,6 @@ local native = ...
 local change = native.internal("k8s/changes/change")
 local documents = native.internal("k8s/documents")
 local field_paths = native.internal("k8s/changes/field_paths")
-local handles = native.internal("k8s/handles")
 local old_servers = native.internal("k8s/changes/old_servers")
 local owned_fields = native.internal("k8s/changes/owned_fields")
 local owners = native.internal("k8s/changes/owners")
@@ -249,11 +248,12 @@ function hand_over.predict(item, before, after, paths)
   return with_defaults(item, before, expected) or expected
 end
 
---- At the first `apply` of an object: warns of fields that kubectl's last manifest had and this one lacks.
+--- At the first `apply` of an object: the fields that kubectl's last manifest had and this one lacks.
 ---@param item table
 ---@param before table?
 ---@param options table ApplyOptions
-function hand_over.warn_of_leftovers(item, before, options)
+---@return string?
+function hand_over.leftovers(item, before, options)
   local text = before and (before.metadata.annotations or {})[documents.COPY]
   if not before or not text or options.manager ~= undo_apply.MANAGER then return end
   if next((owned_fields.of(before, options.manager))) then return end
@@ -275,10 +275,7 @@ function hand_over.warn_of_leftovers(item, before, options)
     local set = entry.manager == CLIENT_SIDE and entry.fieldsV1 or {}
     each_missing(set, item.document, {}, function(path) collect(set, path) end)
   end
-  if #paths == 0 then return end
-  native.warn(("%s keeps fields that `kubectl apply` set and this manifest lacks: %s. To remove them, apply the "
-    .. "manifest once with them and then without, or use `set` with ops.null"):format(
-    handles.name_of(handles.state_of(item.handle)), hand_over.names(paths)))
+  return paths[1] and hand_over.names(paths)
 end
 
 return hand_over

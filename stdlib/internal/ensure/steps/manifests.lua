@@ -104,12 +104,13 @@ function Manifests:check(step)
   local is_foreseeable = not native.is_plan() or native.planned_changes() == 0
   local results = waiting.try(function() return self.cluster:diff(self.manifest, self:apply_options()) end,
     is_foreseeable and {} or { "k8s.not_found", "k8s.no_kind" })
-  self.objects, self.obstacles, self.failed_job = {}, {}, nil
+  self.objects, self.obstacles, self.leftovers, self.failed_job = {}, {}, {}, nil
   if not results then return false, "it needs an earlier change" end
   for i, result in ipairs(results) do
     local document = documents[i]
     local object = { apiVersion = document.apiVersion, kind = document.kind,
       metadata = { name = result.name, namespace = result.namespace } }
+    self.leftovers[object] = result.leftovers
     local workload = result.action ~= "created" and self:workload(object)
     object.was_rolled_out = workload and workload:status().rolled_out or nil
     object.is_lost = result.action == "configured" and result.no_undo ~= nil or nil
@@ -183,8 +184,13 @@ end
 ---@param step ensure.Step
 function Manifests:apply(step)
   if self.failed_job then jobs.raise_failure(self.cluster, self.failed_job) end
-  for i, object in ipairs(self.options.wait and self.objects or {}) do
-    if object.is_new_job then jobs.check_ttl(self.target, self:read()[i]) end
+  for i, object in ipairs(self.objects) do
+    if self.options.wait and object.is_new_job then jobs.check_ttl(self.target, self:read()[i]) end
+    if self.leftovers[object] then
+      self.target:fail("ensure.refused", "change " .. name_of(object), ("it would keep fields that `kubectl apply` set "
+        .. "and this manifest lacks: %s. To remove them, run `kubectl apply` with this manifest once. To keep them, "
+        .. "add them to it, or give a partial manifest a `manager` of its own"):format(self.leftovers[object]))
+    end
   end
   self:report_obstacles(step)
   local known, count = recorded(step)

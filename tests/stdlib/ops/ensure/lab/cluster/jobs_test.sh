@@ -55,4 +55,14 @@ steps "$(manifests m.yaml "take_over = { 'kubectl' }")"
 run run p.lua
 exits 0 "take_over of kubectl's fields"
 same "the value" 8 "$(kubectl get configmap settings -o 'jsonpath={.data.workers}')"
+
+kubectl delete configmap settings >/dev/null
+settings "8', debug: 'on" | kubectl apply -f - >/dev/null
+run run p.lua
+exits 5 "a field that only kubectl's manifest had"
+mentions "it would keep fields that \`kubectl apply\` set and this manifest lacks: .data.debug"
+kubectl apply -f m.yaml >/dev/null
+run run p.lua
+exits 0 "after the advised command"
+same "the data" '{"workers":"8"}' "$(kubectl get configmap settings -o 'jsonpath={.data}')"
 finish
