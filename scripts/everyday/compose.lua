@@ -204,9 +204,13 @@ migrate, and start it as `compose.up` does. Without a new image there is no stop
 It migrates only if it can restore the databases exactly. Before the downtime it checks the login, the privileges and
 the free space, and tries the dump.
 
-- PostgreSQL: the backup is a dump, and a copy in the server, opshost_before_TIME_NAME. A rollback renames the migrated
-  database to opshost_after_TIME_NAME, and the copy to NAME. The next successful upgrade deletes both. Without its copy,
-  a rollback loads the dump, and keeps the migrated database if that fails. Copying ends the database's sessions.
+- PostgreSQL: the backup is a dump with the server's roles, and a copy in the server, opshost_before_TIME_NAME, until
+  the next successful upgrade. Copying ends the database's sessions. A rollback renames the copy to NAME, or else loads
+  the dump, which recreates dropped roles and refreshes materialized views. Then it dumps the migrated database under
+  the name opshost_after_TIME_NAME, and drops it, which also ends its sessions on a standby.
+- There is no copy if it cannot be made, as with a collation version mismatch, or if it would keep a migration from
+  dropping a role. The dump must then load into a trial database. In the second case, a dump that does not load still
+  gets a copy. A database with a replication slot, a subscription, TimescaleDB or Citus is refused.
 - MySQL and MariaDB: a dump is loaded into a throw-away container of the same image, without a network. Values that
   `mysql.dump` cannot copy are refused. A rollback loads the backup into such a container before it drops the database,
   and removes that container after the restore. With `mysql`, the container is of `trial_image`, and runs on `host`,
@@ -242,6 +246,8 @@ restores no volumes, and repeats no one-shot service; the plan and the rollback 
       .. " to try dumps in. Default: the official one, such as mysql:8.4 or mariadb:10.11. It is pulled if missing" },
     backups = param.string {
       doc = "the directory for dumps, on `host`. With `mysql`: on this machine, or on the connection's `via` host" },
+    copy = param.boolean { optional = true, doc = "PostgreSQL: false makes no copy in the server. true makes one even"
+      .. " if the migration then cannot drop a role, because a rollback is faster with it" },
     allow_inexact = param.boolean { default = false,
       doc = "upgrade although a rollback would change values of MySQL, such as a FLOAT with more than 6 digits" },
     url = URL, one_shot = ONE_SHOT,

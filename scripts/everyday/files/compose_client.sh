@@ -137,8 +137,9 @@ pg_login_as() {
   # The socket may have peer authentication.
   for address in "$socket_directory" 127.0.0.1; do
     export PGHOST="$address"
-    answer=$(pg_query 'SHOW is_superuser' 2>&1) || continue
-    [ "$answer" != on ] || return 0
+    # A login that succeeds may print warnings too.
+    answer=$(pg_query '' 2>&1) || continue
+    [ "$(pg_query 'SHOW is_superuser' 2>/dev/null)" != on ] || return 0
     answer="it is no superuser"
     break
   done
@@ -172,12 +173,13 @@ pg_has() {
 
 # pg_name_copies TIME: sets the names of the database's copies, which may have 63 bytes.
 #   $before  the backup
-#   $after   the migrated database, once a rollback has replaced it
+#   $after   the migrated database, from when a rollback has replaced it until its dump is complete
 #   $held    the same while a dump is loaded, so the database with the real name is incomplete
+#   $trial   tries a dump
 pg_name_copies() {
   suffix=$database
   [ ${#suffix} -le 32 ] || suffix=$(printf %.21s_ "$database")$(printf %s "$database" | md5sum | cut -c 1-10)
-  before=opshost_before_$1_$suffix after=opshost_after_$1_$suffix held=opshost_held_$1_$suffix
+  before=opshost_before_$1_$suffix after=opshost_after_$1_$suffix held=opshost_held_$1_$suffix trial=opshost_trial_$suffix
 }
 
 # pg_alone NAMES SQL: ends the sessions of these databases while the statement waits for that. Its lock keeps new
@@ -227,14 +229,59 @@ postgresql_check() {
   pg_in_database "SELECT 'tables ' || count(*) FROM pg_tables WHERE schemaname NOT IN ('pg_catalog', 'information_schema')"
 }
 
-postgresql_dump() { pg_dump --no-password --create --dbname="$database"; }
+# Prints a statement that recreates the roles that a migration has dropped, with their memberships and settings.
+pg_roles() {
+  pg_query "WITH own AS (SELECT * FROM pg_authid WHERE rolname !~ '^pg_')
+    SELECT 'DO ' || quote_literal(format('DECLARE lost name[] := ARRAY(SELECT unnest(%L::name[]) EXCEPT SELECT rolname
+      FROM pg_roles); BEGIN %s END', ARRAY(SELECT rolname FROM own),
+      string_agg(format('IF %L::name[] && lost THEN %s; END IF;', roles, command), E'\n' ORDER BY rank))) || ';'
+    FROM (SELECT 1 AS rank, ARRAY[rolname] AS roles, format('CREATE ROLE %I %sSUPERUSER %sINHERIT %sCREATEROLE %sCREATEDB
+        %sLOGIN %sREPLICATION %sBYPASSRLS', VARIADIC rolname::text || ARRAY(SELECT CASE WHEN NOT has THEN 'NO' END FROM
+          unnest(ARRAY[rolsuper, rolinherit, rolcreaterole, rolcreatedb, rolcanlogin, rolreplication, rolbypassrls]) has))
+        || format(' CONNECTION LIMIT %s PASSWORD %L', rolconnlimit, rolpassword)
+        || COALESCE(' VALID UNTIL ' || quote_literal(rolvaliduntil), '') AS command FROM own
+      UNION ALL SELECT 2, ARRAY[pg_get_userbyid(roleid), pg_get_userbyid(member)], format('GRANT %s TO %s %s',
+        roleid::regrole, member::regrole, CASE WHEN admin_option THEN 'WITH ADMIN OPTION' END) FROM pg_auth_members
+      UNION ALL SELECT 3, ARRAY[rolname], format('INSERT INTO pg_db_role_setting VALUES (0, %L::regrole, %L)',
+        setrole::regrole, setconfig) FROM pg_db_role_setting JOIN own ON own.oid = setrole WHERE setdatabase = 0) commands"
+}
+
+postgresql_dump() { pg_roles && pg_dump --no-password --create --dbname="$database"; }
+
+# Succeeds if a copy would keep a migration from dropping a role. The first role of a server cannot be dropped.
+postgresql_pins_roles() {
+  count=$(pg_query "SELECT count(*) FROM pg_shdepend s JOIN pg_database d ON d.oid IN (s.dbid, s.objid)
+    WHERE datname = '$database' AND refclassid = 'pg_authid'::regclass AND refobjid NOT IN (10, datdba)")
+  [ "$count" != 0 ]
+}
+
+# Fails where CREATE DATABASE would refuse the template. That itself cannot be tried beside the application's sessions.
+postgresql_can_copy() {
+  [ "$(pg_query 'SHOW server_version_num')" -ge 150000 ] || return 0
+  [ "$(pg_query "SELECT datcollversion <> pg_database_collation_actual_version(oid) FROM pg_database
+    WHERE datname = '$database'")" != t ] || fail "$database has a collation version mismatch, so it cannot be copied."
+}
+
+# trial EDIT: loads a dump, after that edit by sed, into a new database with the same locale and settings.
+postgresql_trial() {
+  pg_check_copy
+  pg_name_copies TIME
+  postgresql_end_trial
+  locale=$(pg_dump --no-password --create --schema-only --dbname="$database" | sed -n 's/^CREATE DATABASE [^ ]* //p' | head -n 1)
+  pg_query "CREATE DATABASE \"$trial\" ${locale:?pg_dump has failed}"
+  pg_query "INSERT INTO pg_db_role_setting SELECT target.oid, setrole, setconfig FROM pg_database target, pg_db_role_setting
+    JOIN pg_database source ON source.oid = setdatabase WHERE source.datname = '$database' AND target.datname = '$trial'"
+  { pg_dump --no-password --dbname="$database" || echo 'pg_dump has failed;'; } | LC_ALL=C sed "$1" |
+    pg --dbname="$trial" >/dev/null
+}
+postgresql_end_trial() { pg_name_copies TIME && pg_drop "$trial" 2>/dev/null; }
 
 # copy TIME. TEMPLATE copies only what is inside the database. Commands would have to quote each setting by its type,
 # and to grant as each grantor, so these are copied in the catalogue. The GRANT records that the roles are in use.
 postgresql_copy() {
   pg_check_copy
   pg_name_copies "$1"
-  pg_drop "$before" 2>/dev/null
+  postgresql_delete_copy "$1"
   # The default of PostgreSQL 15 writes the whole database to the WAL too.
   strategy=$(pg_query "SELECT 'STRATEGY FILE_COPY' WHERE current_setting('server_version_num')::int >= 150000")
   pg_alone "$database" "CREATE DATABASE \"$before\" TEMPLATE \"$database\" $strategy"
@@ -251,6 +298,7 @@ postgresql_copy() {
   END \$\$"
 }
 
+postgresql_delete_copy() { pg_name_copies "$1" && pg_drop "$before" 2>/dev/null; }
 postgresql_delete() { for name; do pg_drop "$name"; done; }
 
 # state TIME: prints how a rollback gets the backup: from the "copy", from the "dump", or it is "restored".
@@ -259,7 +307,7 @@ postgresql_state() {
   if pg_has "$before"; then echo copy; elif pg_has "$after"; then echo restored; else echo dump; fi
 }
 
-# A rollback keeps the database under another name, which is its record too. So a missing one is created.
+# The database under its other name records that a rollback has replaced it. So a missing one is created.
 pg_require_database() {
   if pg_has "$database"; then return; fi
   pg_drop "$database"
@@ -296,6 +344,12 @@ postgresql_accept() {
   pg_name_copies "$1"
   pg_rename "$held" "$after"
 }
+
+# dump_migrated TIME: no client knows that name, so the dump has every write.
+postgresql_dump_migrated() { pg_name_copies "$1" && pg_dump --no-password --create --dbname="$after"; }
+
+# drop_migrated TIME: unlike a rename, this also ends the sessions on a standby.
+postgresql_drop_migrated() { pg_name_copies "$1" && pg_drop "$after"; }
 
 # The name appears in SQL.
 case $database in "" | -* | *[!A-Za-z0-9_.-]*) fail "the name of a database may have only letters, digits, _, . and -" ;; esac

@@ -4,11 +4,12 @@
 # stdin defines the functions of mysql.dump_rules, and sets the texts of compose_client.sh and compose_trial.sh. For
 # MySQL it also sets the server's $version, $kibibytes and $settings.
 #
-#   backup   writes FILE, which gets that name only if it is complete. PostgreSQL also copies the database
-#   try      writes FILE, and removes it. MySQL loads it into a throw-away container
-#   rescue   writes FILE if the database exists. It never replaces a file: a second one gets a number
+#   backup   writes FILE, which gets that name only if it is complete. PostgreSQL also copies the database, unless $method
+#            is "dump"
+#   try      writes FILE, and removes it. MySQL loads it into a throw-away container. PostgreSQL chooses the method
+#   rescue   writes FILE if the MySQL database exists. It never replaces a file: a second one gets a number
 #   verify   fails unless the backup is complete
-#   restore  replaces the database with the backup
+#   restore  replaces the database with the backup. PostgreSQL then dumps the migrated database, and drops it
 #
 # For a server outside of the project, SERVICE is the image of the throw-away container. stdin also sets $schemas, and
 # $copy, which is a copy of FILE on this host.
@@ -21,13 +22,13 @@
 # A line "failure TEXT" on stdout says what it means if the following commands fail.
 set -eu
 action=$1 db=$2 dump=$3 service=$4 client_script="" trial_script="" version="" kibibytes="" settings=""
-schemas="" copy=""
+schemas="" copy="" method=""
 shift 4
 umask 077
 eval "$(cat)"
 stamp=$(printf %s "$dump" | sed 's/.*-\([0-9]*\)-\([0-9]*\)-[a-z]*\.sql\.gz$/\1_\2/')
 trial=opshost-trial-$(pwd | cksum | cut -d ' ' -f 1)-$(printf %s "$db" | tr -c 'A-Za-z0-9_.-' _)
-spare=$trial-$stamp
+spare=$trial-$stamp migrated=${dump%release.sql.gz}migrated-rollback.sql.gz
 
 fail() {
   printf '%s\n' "$*" >&2
@@ -73,6 +74,13 @@ pull_image() {
   docker image inspect -- "$service" >/dev/null 2>&1 || docker pull --quiet -- "$service" >/dev/null
 }
 
+# time_zones FILE: SQL that defines the named zones of the dump's events. No event runs there, so any offset serves.
+time_zones() {
+  gzip -dc <"$1" | LC_ALL=C sed -n "s|^/\*![0-9]* SET time_zone  *= '\([A-Za-z][A-Za-z0-9_/+-]*\)' \*/.*|\1|p" | sort -u |
+    sed "s|.*|INSERT INTO mysql.time_zone VALUES (NULL, 'N'); INSERT INTO mysql.time_zone_name VALUES ('&', LAST_INSERT_ID());\
+      INSERT INTO mysql.time_zone_transition_type VALUES (LAST_INSERT_ID(), 0, 0, 0, 'UTC');|"
+}
+
 # Loads the dump into the container $trial. A dump names its database, and its events would run, so the live server
 # cannot try it.
 mysql_load_trial() {
@@ -89,7 +97,7 @@ mysql_load_trial() {
     sleep 1
   done
   # What is missing after errors here fails the load below.
-  if [ -n "$copy" ]; then printf %s "$schemas"; else in_server schemas </dev/null; fi |
+  { time_zones "${copy:-$dump}"; if [ -n "$copy" ]; then printf %s "$schemas"; else in_server schemas </dev/null; fi; } |
     in_trial --force --binary-mode >/dev/null 2>&1 || :
   echo "failure the dump of $db does not load into a throw-away server; nothing was dropped"
   (
@@ -129,21 +137,48 @@ mysql_restore() {
 
 # --- PostgreSQL
 
-# sh has no pipefail, but a dump that has failed lacks its last line.
+# postgresql_write FILE ACTION...: sh has no pipefail, but a dump that has failed lacks its last line.
 postgresql_write() {
-  echo "failure the dump of $db has failed"
-  in_server dump </dev/null | gzip >"$dump.part"
+  target=$1
+  shift
+  in_server "$@" </dev/null | gzip >"$dump.part"
   verify "$dump.part"
   sync "$dump.part"
-  mv "$dump.part" "$dump"
+  mv "$dump.part" "$target"
+  sync "$(dirname "$target")"
 }
 
-postgresql_try() { postgresql_write; }
+# A dump empties the search_path, without which a function in a CHECK or an index may not find another one.
+with_each_edit() { "$@" '' || "$@" "1,/^COPY /s/^SELECT pg_catalog.set_config('search_path', '', false);\$//"; }
+
+dump_loads() {
+  loads=0
+  with_each_edit in_server trial </dev/null || loads=1
+  in_server end_trial </dev/null || exit
+  return $loads
+}
+
+# Prints "method dump" if the backup is to be the dump alone.
+postgresql_try() {
+  echo "failure the dump of $db has failed"
+  postgresql_write "$dump" dump
+  in_server end_trial
+  echo "failure no copy of $db can serve as its backup, and its dump does not load; nothing was stopped"
+  if [ "$method" = dump ] || ! in_server can_copy; then
+    dump_loads
+  elif [ "$method" = copy ] || ! in_server pins_roles || ! dump_loads; then
+    return 0
+  fi
+  echo "method dump"
+}
 
 postgresql_backup() {
-  postgresql_write
-  echo "failure cannot copy the database $db"
-  in_server copy "$stamp"
+  echo "failure the dump of $db has failed"
+  postgresql_write "$dump" dump
+  echo "failure cannot copy the database $db, and its dump does not load"
+  if [ "$method" != dump ] && in_server copy "$stamp"; then return; fi
+  in_server delete_copy "$stamp"
+  [ "$method" = dump ] || dump_loads
 }
 
 # postgresql_load EDIT: loads the dump after that edit by sed. If the load fails, the database is as before.
@@ -156,16 +191,23 @@ postgresql_load() {
   fi
 }
 
+# Once the migrated database is dropped, only its dump records that the restore is done.
 postgresql_restore() {
   echo "failure cannot restore $db; nothing was dropped"
   state=$(in_server state "$stamp")
-  [ "$state" != copy ] || in_server swap "$stamp"
-  [ "$state" = dump ] || return 0
-  verify "$dump"
-  rm -f "$dump.part"
-  # A dump empties the search_path, without which a function in a CHECK or an index may not find another one.
-  postgresql_load '' || postgresql_load "1,/^COPY /s/^SELECT pg_catalog.set_config('search_path', '', false);\$//" ||
-    fail "The server has no copy, and $dump does not load. Correct that statement in the dump, and resume"
+  if [ "$state" = copy ]; then
+    in_server swap "$stamp"
+  elif [ "$state" = dump ] && [ ! -e "$migrated" ]; then
+    verify "$dump"
+    rm -f "$dump.part"
+    with_each_edit postgresql_load ||
+      fail "The server has no copy, and $dump does not load. Correct that statement in the dump, and resume"
+  fi
+  echo "failure $db is restored, but the migrated database opshost_after_${stamp}_* was not dumped and dropped"
+  state=$(in_server state "$stamp")
+  [ "$state" != restored ] || postgresql_write "$migrated" dump_migrated "$stamp"
+  # This also completes a drop that was interrupted.
+  in_server drop_migrated "$stamp"
 }
 
 # --- Actions
@@ -187,7 +229,7 @@ esac
 container=$("$@" ps --quiet -- "$service" | head -n 1)
 if [ "$action" = verify ]; then
   # A rollback starts a stopped server only later.
-  case $(in_server state "$stamp" 2>/dev/null) in copy | restored) ;; *) verify "$dump" ;; esac
+  case $(in_server state "$stamp" 2>/dev/null) in copy | restored) ;; *) [ -e "$migrated" ] || verify "$dump" ;; esac
   exit
 fi
 [ -n "$container" ] || fail "the service $service is not running; start it"
@@ -198,6 +240,7 @@ exec 9<"$(dirname "$dump")"
 if command -v flock >/dev/null; then flock 9; fi
 trap 'rm -f "$dump.part"; [ "$action" != try ] || rm -f "$dump"; remove_container "$trial"' EXIT
 if [ "$action" = rescue ]; then
+  [ "$product" = mysql ] || exit 0
   exists=$(in_server exists)
   [ "$exists" = 1 ] || exit 0
   stem=${dump%.sql.gz} number=1
@@ -205,7 +248,7 @@ if [ "$action" = rescue ]; then
     number=$((number + 1))
     dump=$stem.$number.sql.gz
   done
-  "${product}_write"
+  mysql_write
 else
   "${product}_$action"
 fi

@@ -35,7 +35,7 @@ local function mysqldump(target, path, is_backup)
   end
   local arguments = library:command "commands.dump_options"
   return mysql.dump(target.db.servers[target.name], path,
-    sql_attempts.client_options(arguments[1] and { arguments = arguments }))
+    sql_attempts.client_options { arguments = arguments[1] and arguments, allow_inexact = true })
 end
 
 --- Dumps the database to a file on the program's host. Returns {path, step, tables, fingerprint}: the file, the step

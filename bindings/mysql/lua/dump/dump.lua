@@ -25,6 +25,8 @@ module.record("DumpOptions", "What to dump", {
     default = true },
   { "check_values", "boolean", "false: do not search for values that mysqldump changes. The search reads the tables "
     .. "with FLOAT, JSON or legacy character sets a second time", default = true },
+  { "allow_inexact", "boolean", "true: return the `losses` of a dump that is not exact, instead of raising",
+    default = false },
   { "arguments", "string[]", 'further options of mysqldump, each as "--NAME" or "--NAME=VALUE". They follow the usual '
     .. "ones, and so override them. `losses` does not list what they leave out" },
   { "ca", "string", "file with trusted certificates, on the `via` host; default is that of the connection" },
@@ -40,12 +42,16 @@ module.record("DumpResult", "A complete dump", {
   { "position", "string", "with `position`: the GTIDs that the dump contains" },
   { "warnings", "string[]", "the `losses`; tables that may not match the position; why the account's grants could "
     .. "not be checked. They are also logged" },
-  { "losses", "string[]", "the tables that a restore would not give back exactly, by cause; or why they are unknown" },
+  { "losses", "string[]", "with `allow_inexact`: the tables that a restore would not give back exactly, by cause; or "
+    .. "why they are unknown" },
   { "duration", "duration", "how long it took", required = true },
 })
 
 module.error("mysql.dump", "mysqldump failed, or its dump would be incomplete; no file was left behind",
   "fix the cause that the message names", "ClientFailure")
+
+module.error("mysql.inexact_dump", "a restore of the dump would change values or lose row versions; the file is kept",
+  "change these tables (DOUBLE is exact), or accept that with `allow_inexact = true`")
 
 --- The options of mysqldump that `arguments` must not have, by the advice.
 local RESERVED = {
@@ -163,12 +169,13 @@ return module.fn { "dump",
   },
   says = "dump databases or tables to {path}[position? with their GTID position]",
   returns = "DumpResult", effect = "change", repeatable = true, touches = "the dump", waits = true, timeout = "1h",
-  raises = { "mysql.dump", "mysql.incomplete_dump", "mysql.no_gtid", "mysql.no_client", "mysql.timeout" },
+  raises = { "mysql.dump", "mysql.incomplete_dump", "mysql.inexact_dump", "mysql.no_gtid", "mysql.no_client",
+    "mysql.timeout" },
   doc = "Dump databases or tables with mysqldump. Tables with transactions are consistent. If the "
     .. "connection has a `via`, the file is on that machine. Unlike mysqldump, it raises if the dump lacks a column's "
     .. "values or has values that the server would refuse, as happens with the client of another product or version. "
-    .. "It refuses an account that cannot see all tables, triggers and routines. It names the tables that it cannot "
-    .. "copy exactly, such as those with FLOAT values of more than 6 digits",
+    .. "It refuses an account that cannot see all tables, triggers and routines. It keeps the file, but raises, "
+    .. "if it cannot copy a table exactly, such as one with FLOAT values of more than 6 digits",
   run = function(db, path, options)
     refuse_plain(db, "dump")
     local arguments, databases = dump_arguments(db, options)
@@ -181,7 +188,11 @@ return module.fn { "dump",
         history = history, with_versions = before.can_dump_versions and "yes" or "" } }, options)
     if native.is_plan() then return native.unknown("the dump") end
     check_result(db, path, result)
-    local warnings, lost = losses.after(db, databases, options, before, result)
+    local warnings, lost, is_inexact = losses.after(db, databases, options, before, result)
+    if is_inexact and not options.allow_inexact then
+      fail(db, "mysql.inexact_dump", ("%q is written, but %s. To accept that, give `allow_inexact = true`")
+        :format(path, table.concat(lost, "; ")))
+    end
     for _, warning in ipairs(warnings) do native.warn(("%s: %s: %s"):format(tostring(db), path, warning)) end
     local size, sum = result.stdout:match("done (%d+) (%x+)\n")
     return { path = path, size = tonumber(size), sha256 = sum, duration = result.duration, warnings = warnings,

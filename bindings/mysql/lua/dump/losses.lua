@@ -269,6 +269,7 @@ end
 ---@param before mysql.BeforeDump
 ---@param has_versions boolean
 ---@return string[]
+---@return boolean is_known true: it has found a loss, and not only failed
 local function lost_data(scope, options, before, has_versions)
   local lost, found = {}, {}
   local _, failure = attempt(function()
@@ -283,8 +284,9 @@ local function lost_data(scope, options, before, has_versions)
   for _, change in ipairs(CHANGES) do
     lost[#lost + 1] = found[change] and "in the dump, " .. change.text:format(names_of(found[change]))
   end
+  local is_known = lost[1] ~= nil
   lost[#lost + 1] = failure and "it is unknown whether the dump is exact, because the check failed: " .. failure
-  return lost
+  return lost, is_known
 end
 
 --- For a database without a connection, before its dump.
@@ -326,6 +328,7 @@ end
 ---@param result table of the script
 ---@return string[] warnings
 ---@return string[] lost those of the warnings that name changed data, or say that it could not be searched
+---@return boolean is_inexact
 function losses.after(db, databases, options, before, result)
   local timeout = native.internal("default_timeout").of_change(options)
   local scope = scope_of(db, databases, options, timeout - result.duration)
@@ -336,9 +339,9 @@ function losses.after(db, databases, options, before, result)
     warnings[#warnings + 1] = "an XA transaction was prepared when the dump began; a seeded replica may lack its rows, "
       .. "and then stops at its commit"
   end
-  local lost = lost_data(scope, options, before, client.said(result, "versions") ~= nil)
+  local lost, is_inexact = lost_data(scope, options, before, client.said(result, "versions") ~= nil)
   for _, text in ipairs(lost) do warnings[#warnings + 1] = text end
-  return warnings, lost
+  return warnings, lost, is_inexact
 end
 
 return losses

@@ -5,12 +5,13 @@ local warn_operator = require "everyday.lib.warn_operator"
 
 --- Both kinds have these methods. A `name` is that of a database, and a `path` that of its dump.
 ---@class everyday.ComposeDatabase
----@field check fun(): string[]?  refuses a database that could not be restored exactly. If the backup is a copy in the
---- server, it returns the copies of earlier upgrades
+---@field check fun(): string[]?, string[]?  refuses a database that could not be restored exactly. Returns the copies
+--- of earlier upgrades, if the server can have some, and the other databases of a container
 ---@field delete_copies fun(copies: string[])?
 ---@field start fun()?  starts the server of a project that is not running
 ---@field await fun()  waits for the server, whose container the release may have recreated
----@field dump fun(action: "try"|"backup"|"rescue", name: string, path: string)
+---@field dump fun(action: "try"|"backup"|"rescue", name: string, path: string, method: string?): string?
+--- PostgreSQL: `method` is "copy" or "dump", and "try" returns "dump" if the backup is to have no copy
 ---@field verify fun(name: string, path: string)  fails unless the dump is complete
 ---@field restore fun(name: string, path: string)
 
@@ -96,10 +97,13 @@ function database.in_container(project, options)
     end
   end
 
-  local function dump(action, name, path)
+  local function dump(action, name, path, method)
     local ask = not ctx.planning and mysql_query(name)
-    if not ask then return script.send(action, name, path) end
-    if action == "restore" then return script.send(action, name, path, dump_script.describe(ask, name)) end
+    if not ask then return script.send(action, name, path, { method = method }):match "\nmethod (%l+)" end
+    if action == "restore" then
+      script.send(action, name, path, dump_script.describe(ask, name))
+      return nil
+    end
     -- The application may have written other values since the check.
     local losses, has_history = rules.losses(ask, name, action == "backup" and not options.allow_inexact)
     if action == "backup" then require_exact(ctx, options, name, losses) end
@@ -148,7 +152,7 @@ function database.in_container(project, options)
         warn_operator(ctx, ("%s also has %s, which a rollback does not restore. If the application uses it, add it to"
           .. " `databases`"):format(where, table.concat(others, ", ")))
       end
-      return report.product[1] == "postgresql" and copies or nil
+      return report.product[1] == "postgresql" and copies or nil, others
     end,
     delete_copies = function(copies)
       host:run(project:command(client, { "delete", names[1] }, copies),
@@ -254,7 +258,7 @@ function database.on_server(project, options)
   local function rescue(name, path)
     if not find(name) then return end
     mysql.dump(server, (path:gsub("%d+%-%d+(%-rollback%.sql%.gz)$", os.date("%Y%m%d-%H%M%S") .. "%1")),
-      { databases = { name }, arguments = without_broken_views(server, name) })
+      { databases = { name }, allow_inexact = true, arguments = without_broken_views(server, name) })
   end
 
   local function check_restore(name, path)
@@ -271,7 +275,7 @@ function database.on_server(project, options)
     dump = function(action, name, path)
       if action == "rescue" then return rescue(name, path) end
       local trial = action == "try" and open_trial(name, path)
-      local result = mysql.dump(server, path, { databases = { name } })
+      local result = mysql.dump(server, path, { databases = { name }, allow_inexact = true })
       -- mysql.dump has logged them.
       if not (ctx.planning or options.allow_inexact) then require_exact(ctx, options, name, result.losses or {}) end
       check_restore(name, path)

@@ -4,9 +4,9 @@ local keys = require("ops.table").keys
 
 ---@alias everyday.ComposeQuery fun(sql: string, values: any[]?): table[]
 
---- `variables` are those of the script. `has_history`: the dump needs --dump-history.
+--- `variables` are those of the script. `has_history`: the dump needs --dump-history. `send` returns stdout.
 ---@class everyday.ComposeDumpScript
----@field send fun(action: string, name: string, path: string, variables: table<string, string>?, has_history: boolean?)
+---@field send fun(action: string, name: string, path: string, variables: table?, has_history: boolean?): string
 ---@field verify fun(name: string, path: string)  fails unless the dump is complete
 
 local dump_script = { TIMEOUT = "6h" }
@@ -63,11 +63,11 @@ function dump_script.open(project, service, where)
   end
 
   local function send(action, name, path, variables, has_history)
-    local _, failure = ops.try(function()
-      host:run(command(action, name, path), { cwd = project.directory, repeatable = true,
+    local done, failure = ops.try(function()
+      return host:run(command(action, name, path), { cwd = project.directory, repeatable = true,
         timeout = dump_script.TIMEOUT, stdin = input(variables, has_history) })
     end, { "ssh.exit" })
-    if not failure then return end
+    if not failure then return not ctx.planning and done.stdout or "" end
     local result = failure.detail
     local meaning = ("\n" .. result.stdout):match(".*\nfailure ([^\n]*)")
     if not meaning then error(failure, 0) end

@@ -1,5 +1,5 @@
 -- The steps of compose.upgrade: a release with a new tag, a backup of the database, and a migration.
-local list = require "ops.list"
+local list, ops = require "ops.list", require "ops"
 local keys = require("ops.table").keys
 local databases, release = require "everyday.lib.compose.database", require "everyday.lib.compose.release"
 local rollback, tag = require "everyday.lib.compose.rollback", require "everyday.lib.compose.tag"
@@ -120,14 +120,17 @@ end
 ---@param database everyday.ComposeDatabase
 ---@param options table
 ---@param action "try"|"backup"
----@return table<string, string>  the path of each database's dump
-local function dump_all(database, options, action)
-  local paths, time = {}, os.date("%Y%m%d-%H%M%S")
+---@param methods table<string, string>?  for a backup: those that the trial has chosen
+---@return table<string, string> paths  of each database's dump
+---@return table<string, string> methods
+local function dump_all(database, options, action, methods)
+  local paths, chosen, time = {}, {}, os.date("%Y%m%d-%H%M%S")
+  local wanted = options.copy and "copy" or options.copy == false and "dump" or nil
   for _, name in ipairs(options.databases) do
     paths[name] = ("%s/%s-%s-%s.sql.gz"):format(options.backups, name, time, action == "try" and "trial" or "release")
-    database.dump(action, name, paths[name])
+    chosen[name] = database.dump(action, name, paths[name], (methods or {})[name] or wanted)
   end
-  return paths
+  return paths, chosen
 end
 
 ---@param database everyday.ComposeDatabase
@@ -153,7 +156,7 @@ return function(project, options, migrate)
   project.planned_images = ctx.planning and images or nil
   project.max_restarts = MAX_RESTARTS
   local before, not_restored, backups = {}, "", {}
-  local old_copies, has_backup = nil, false
+  local old_copies, has_backup, methods = nil, false, nil
 
   local function is_installed()
     return list.filter(keys(images), function(name) return before[name] end)[1] ~= nil
@@ -173,15 +176,21 @@ return function(project, options, migrate)
       keep_database_image(project, options.database_service, before, images)
       local found = observe(project, before, images, options)
       found.tries_backup = (is_installed() or options.mysql ~= nil) and is_release()
-      if found.tries_backup then found.old_copies = database.check() end
+      local others
+      if found.tries_backup then found.old_copies, others = database.check() end
       found.not_restored = rollback.describe_unrestored(project, images)
+      if others and others[1] then
+        found.not_restored = ("the databases %s%s%s"):format(table.concat(others, ", "),
+          found.not_restored ~= "" and ", or " or "", found.not_restored)
+      end
       return found
     end)
     project.ports, project.broken, not_restored = state.ports, state.broken, state.not_restored
     old_copies = state.old_copies
     if not state.tries_backup then return end
-    ctx:step("try the backup", { title = ("try the backup of %s in %s"):format(names, options.backups),
-      run = function() dump_all(database, options, "try") end, undo = nothing })
+    local trial = ctx:step("try the backup", { title = ("try the backup of %s in %s"):format(names, options.backups),
+      run = function() return select(2, dump_all(database, options, "try")) end, undo = nothing })
+    methods = not ctx.planning and ops.try(function() return trial.value end, { "procedure.no_value" }) or nil
   end
 
   local function review(services)
@@ -201,15 +210,15 @@ return function(project, options, migrate)
       start_database(project, database, options.database_service, before)
     end
     has_backup = true
-    local copy = old_copies and ", and as the database opshost_before_*, until the next successful upgrade" or ""
+    local copy = old_copies and options.copy ~= false
+      and ", and if suitable as the database opshost_before_*, until the next successful upgrade" or ""
     backups = ctx:step("back up", { title = ("back up %s in %s%s"):format(names, options.backups, copy), assume = {},
       undo_title = ("dump %s, then restore the backup"):format(names),
       irreversible = "a rollback restores the backup; later writes are then only in the dump *-rollback.sql.gz"
-        .. (old_copies and " and the database opshost_after_*" or "")
         .. (not_restored ~= "" and ". It does not restore " .. not_restored or ""),
       run = function()
-        if database.start and not is_installed() then dump_all(database, options, "try") end
-        return dump_all(database, options, "backup")
+        if database.start and not is_installed() then methods = select(2, dump_all(database, options, "try")) end
+        return (dump_all(database, options, "backup", methods))
       end,
       undo = function(paths) if paths then restore_all(database, paths) end end,
     }).value or {}

@@ -212,7 +212,7 @@ local function copy_by_dump(ctx, job)
   repository:run('mkdir -p "${1%/*}"', { job.backup.path })
   xa.await_none(ctx, job.server)
   local result = mysql.dump(job.server.db, file, { all_databases = true, position = not job.backup.is_unlogged,
-    timeout = times.copy, local_file = job.server.route and true })
+    timeout = times.copy, local_file = job.server.route and true, allow_inexact = true })
   if repository.host then repository.host:put(file, path, { mode = "0600", timeout = times.copy }) end
   repository:run('chmod 600 "$1"; sync "$1"', { job.backup.path })
   if ctx.planning then return nil, nil end

@@ -47,7 +47,8 @@ local function after_death(group, facts, primary, log)
   local members = list.map(facts.members, function(member)
     if member == primary then return dead end
     local channel = member.replica
-    local is_connected = channel and channel.source == primary.name and channel.io == "running" and not channel.is_paused
+    local is_connected = channel and channel.source == primary.name and channel.io == "running"
+      and not channel.is_paused
     return merge(member, is_connected and { replica = merge(channel, { io = "connecting" }) } or {})
   end)
   local after = merge(facts, { members = members })

@@ -112,7 +112,7 @@ local function dump(ctx, server, path, is_seed, needs_pause)
       local locks = needs_pause and not server:is_writable()
       local before = needs_pause and not locks and not ctx.planning and checksums(server)
       local result = mysql.dump(server.db, path, { all_databases = true, position = true, timeout = times.copy,
-        on_progress = progress(ctx, "dumped"), local_file = server.route and true,
+        on_progress = progress(ctx, "dumped"), local_file = server.route and true, allow_inexact = true,
         arguments = locks and { "--skip-single-transaction", "--lock-all-tables" } or nil })
       if before then require_unchanged(ctx, server, before) end
       local losses = not ctx.planning and result.losses or {}

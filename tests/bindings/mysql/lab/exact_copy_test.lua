@@ -71,7 +71,10 @@ test("a dump names exactly the tables whose values it changes", function()
   end
   local db = database(statements .. "CREATE TABLE preset (a FLOAT DEFAULT 1.2345678); INSERT INTO preset VALUES (1);")
   expected[#expected + 1] = "in the dump, column defaults of copied.preset are rounded or lose characters"
-  local dump = mysql.dump(db, path)
+  local _, failure = require("ops").try(function() return mysql.dump(db, path) end, { "mysql.inexact_dump" })
+  t.truthy(failure.message:find(expected[1], 1, true), failure.message)
+  t.truthy(require("local").exists(path), "the file of that dump")
+  local dump = mysql.dump(db, path, { allow_inexact = true })
   t.equal({ dump.losses, dump.warnings }, { expected, expected })
 
   local function values(i, name)
@@ -94,7 +97,7 @@ test("a decimal number is found at any depth of a JSON value", function()
   for _, value in ipairs { "CAST(19.9 AS JSON)", "JSON_ARRAY(19.9)",
     "JSON_OBJECT('a', JSON_ARRAY(1, JSON_OBJECT('b', 19.9)))" } do
     local db = database(("CREATE TABLE price (j JSON); INSERT INTO price VALUES ('[1.5]'), (%s);"):format(value))
-    t.equal({ value, mysql.dump(db, path).losses },
+    t.equal({ value, mysql.dump(db, path, { allow_inexact = true }).losses },
       { value, { "in the dump, decimal numbers inside JSON values of copied.price become doubles" } })
   end
 end)
@@ -111,7 +114,8 @@ test("history that cannot be dumped is named", function()
   t.equal(versions(), 1)
   sql("TLS", "CREATE TABLE copied.exact (id INT, a BIGINT UNSIGNED AS ROW START, b BIGINT UNSIGNED AS ROW END, "
     .. "PERIOD FOR SYSTEM_TIME (a, b)) WITH SYSTEM VERSIONING")
-  t.equal(mysql.dump(db, path).losses, { "the dump lacks the earlier row versions of copied.exact, copied.prices: "
+  t.equal(mysql.dump(db, path, { allow_inexact = true }).losses,
+    { "the dump lacks the earlier row versions of copied.exact, copied.prices: "
     .. "mysqldump cannot dump history together with copied.exact, which is versioned by transaction ids" })
   mysql.restore(db, path)
 end)

@@ -23,6 +23,8 @@ as_root "UPDATE carts SET cart = '{\"price\": 19.90, \"name\": \"茶\", \"size\"
   SET restrict_fk_on_non_standard_key = OFF; CREATE TABLE kinds (kind INT, KEY (kind)); INSERT INTO kinds VALUES (1);
   CREATE TABLE goods (kind INT, FOREIGN KEY (kind) REFERENCES kinds (kind)); INSERT INTO goods VALUES (1);
   CREATE DATABASE reports; CREATE TABLE reports.sales (id INT, FOREIGN KEY (id) REFERENCES shop.orders (id));
+  INSERT INTO mysql.time_zone VALUES (9999, 'N'); INSERT INTO mysql.time_zone_name VALUES ('Lab/East', 9999);
+  INSERT INTO mysql.time_zone_transition_type VALUES (9999, 0, 3600, 0, 'LAB'); SET time_zone = 'Lab/East';
   CREATE TABLE ticks (n INT); CREATE EVENT tick ON SCHEDULE EVERY 1 DAY STARTS '2037-01-01' DO INSERT INTO ticks VALUES (1)"
 details() { as_root 'CHECKSUM TABLE carts, kinds, goods; SHOW CREATE TABLE goods; SHOW CREATE TABLE reports.sales; SHOW EVENTS'; }
 before=$(details)

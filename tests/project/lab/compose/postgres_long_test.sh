@@ -99,7 +99,7 @@ done
 exits 0 "the rollback that was killed at each step"
 holds "it was killed" test "$attempt" -gt 2
 serves 1 "$OLD"
-same "the copies after a rollback" after "$(copies)"
+same "the copies after a rollback" "" "$(copies)"
 
 # Bitnami's image has this variable for the superuser's password, and asks for it on the socket too.
 sql "CREATE ROLE postgres SUPERUSER LOGIN PASSWORD 'lab-root'"
