@@ -76,17 +76,20 @@ t.test("a rollback returns the repaired server to the pool, and keeps its upgrad
   t.equal({ pool.web1.state, site:host("web1").packages.openssl }, { "ready", "3.0.2" })
 end)
 
-t.test("a server whose daemon does not return after the reboot stays drained", function(site)
-  local pool, alerts = shop(site)
-  local host = site:host "web1"
-  host.services.worker, host.enabled.worker = "running", true
-  function host.on_reboot() host.services.worker = "failed" end
-  site:run(PATCH, { fails = "procedure.goal" })
-  t.equal({ pool.web1.state, site:host("web2").packages.openssl }, { "drain", "3.0.1" })
-  host.services.worker = "running"
-  site:resume()
-  is_patched(site, pool, alerts)
-end)
+for _, state in ipairs { "failed", "stopped" } do
+  t.test(("a server whose daemon is %s after the reboot stays drained"):format(state), function(site)
+    local pool, alerts = shop(site)
+    local host = site:host "web1"
+    -- A daemon that is not enabled stays stopped.
+    host.services.worker, host.enabled.worker = "running", state == "failed"
+    function host.on_reboot() host.services.worker = state end
+    site:run(PATCH, { fails = "procedure.goal" })
+    t.equal({ pool.web1.state, site:host("web2").packages.openssl }, { "drain", "3.0.1" })
+    host.services.worker = "running"
+    site:resume()
+    is_patched(site, pool, alerts)
+  end)
+end
 
 t.crash_test("a resume finishes the work after a crash", function(site)
   local pool, alerts = shop(site)

@@ -80,7 +80,8 @@ local function is_last_key(files, key, changes)
   local usable = {}
   for _, file in ipairs(files) do
     for _, entry in ipairs(file.ignored and {} or file.keys) do
-      usable[entry.blob] = usable[entry.blob] or allows_login(entry)
+      local counts = entry.blob == key.blob or not file.place.is_guess
+      usable[entry.blob] = usable[entry.blob] or counts and allows_login(entry)
     end
   end
   for blob, is_usable in pairs(changes) do usable[blob] = is_usable end
@@ -138,7 +139,7 @@ end
 
 ---@return table<string, string>
 function KeyStep:read()
-  self.layout = key_layout.read(self.host, self.user)
+  self.layout = key_layout.read(self.host, self.user, self.is_removal)
   for _, warning in ipairs(key_layout.warnings(self.layout, self.is_removal)) do self:warn(warning) end
   local _, holders, main = self:files()
   local lines, has_options = {}, true
@@ -162,8 +163,11 @@ end
 ---@param has_changed boolean
 ---@return string?
 function KeyStep:failure(has_changed)
-  self.layout = self.layout or key_layout.read(self.host, self.user)
-  if self.is_removal then
+  self.layout = self.layout or key_layout.read(self.host, self.user, self.is_removal)
+  if self.is_removal and self.layout.said.unread then
+    return ("the key of %s may still log in: `sshd -T` has failed (%s), and %s was not read. Remove the key as root")
+      :format(self.account, self.layout.said.failure, self.layout.said.unread)
+  elseif self.is_removal then
     return not has_changed and self.layout.said.uid == ""
       and ("no key of %s was removed, because this user does not exist; check the spelling"):format(self.account) or nil
   end
@@ -342,9 +346,10 @@ authorized_keys.absent = library.fn {
   name = "authorized_keys.absent", arguments = { "ctx", "host", "user", "options" },
   doc = [[
 Remove each line with this key, whatever its comment and options, from the user's ~/.ssh/authorized_keys and all files
-that `sshd -T` names. A rollback adds the lines again. Open sessions continue. The step warns if it cannot ask sshd,
-which needs root, or if sshd has an AuthorizedKeysCommand. If the user does not exist and no file has the key, the run
-continues, and ends with exit code 2.
+that `sshd -T` names. A rollback adds the lines again. Open sessions continue. The step warns if sshd has an
+AuthorizedKeysCommand. Without root it cannot ask sshd, and takes authorized_keys2 and all files that sshd_config names.
+If it cannot read that configuration, or if the user does not exist and no file has the key, the run continues, and ends
+with exit code 2.
 
 The step refuses to remove the last key of the user that opshost logs in as; a key with a forced command does not count.
 It cannot know whether you have the private half of another key, so try a new key before you remove the old one.]],

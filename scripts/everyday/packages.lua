@@ -87,7 +87,8 @@ Record which enabled services of systemd are running, before the first change. R
 until they run again; call it after the upgrade and the reboot. A service that systemd starts on demand may be idle
 then. If a service is gone on purpose, skip that step with `--skip-step`.]],
   options = {
-    reboot = param.boolean { default = true, doc = "true: warn of running services that are not enabled" },
+    reboot = param.boolean { default = true, doc = "true: also wait for running services that are not enabled, and"
+      .. " warn of them first" },
     timeout = param.duration { default = "2m", doc = "how long the services may take to start" },
   },
   example = [[
@@ -100,8 +101,10 @@ await_daemons()]],
       local found = daemons.running(host)
       if not found.has_systemd then warn_operator(ctx, name .. " has no systemd, so its services are not compared") end
       if options.reboot and found.manual[1] then
-        warn_operator(ctx, ("these services of %s are not enabled, and will not run after a reboot: %s. To keep one,"
-          .. " use `systemctl enable`"):format(name, table.concat(found.manual, ", ")))
+        warn_operator(ctx, ("these services of %s are not enabled, and will not run after a reboot: %s. The run then"
+          .. " stops until they run. Use `systemctl enable`, or stop them before the run"):format(name,
+          table.concat(found.manual, ", ")))
+        for _, unit in ipairs(found.manual) do table.insert(found.enabled, unit) end
       end
       return found.enabled
     end, { if_unrecorded = {} })

@@ -22,7 +22,15 @@ home=$(getent passwd "$user" | cut -d: -f6)
 local SETTINGS = ASK_SSHD .. [[
 echo "uid $(id -u "$user" 2>/dev/null)"; echo "home $home"; echo "caller $(id -u)"
 [ -z "$home" ] || [ -d "$home" ] || echo "homeless yes"
-said=$(ask "$user" 2>&1) || { echo "failure $(printf '%s\n' "$said" | tail -n 1)"; exit 0; }
+said=$(ask "$user" 2>&1) || {
+  echo "failure $(printf '%s\n' "$said" | tail -n 1)"
+  set -- "${config:-/etc/ssh/sshd_config}" /etc/ssh/sshd_config.d /etc/ssh/sshd_config.d/*.conf
+  for file; do [ -r "$file" ] || [ ! -e "$file" ] || echo "unread $file"; done
+  cat "$@" 2>/dev/null | awk '{ sub(/#.*/, ""); sub(/=/, " "); gsub(/"/, ""); word = tolower($1); $1 = "" }
+    word == "authorizedkeysfile" { files = files $0 }
+    word == "include" && $0 != " /etc/ssh/sshd_config.d/*.conf" { print "unread" $0 } END { print "guesses" files " " }'
+  exit 0
+}
 printf '%s\n' "$said" | grep -iE '^(authorizedkeys(file|command)|strictmodes|pubkeyauthentication) '
 case $started in *AuthorizedKeys*) echo "doubt its command line" ;; esac
 for file in "${config:-/etc/ssh/sshd_config}" /etc/ssh/sshd_config.d/*.conf; do
@@ -53,6 +61,7 @@ done
 ---@field path string  absolute, or "~/..." below the home directory
 ---@field pattern string?  as in AuthorizedKeysFile; nil: sshd has not named the file
 ---@field is_unused boolean?  sshd does not read it
+---@field is_guess boolean?  sshd could not be asked, and may read it
 
 ---@class everyday.KeyLayout
 ---@field places everyday.KeyPlace[]
@@ -83,10 +92,23 @@ end
 --- The default file is always among them, so that a removed key does not return when sshd reads that file again.
 ---@param user string
 ---@param said table<string, string>
+---@param is_removal boolean?
 ---@return everyday.KeyPlace[]
-local function places_of(user, said)
-  if not said.authorizedkeysfile then return { { path = key_layout.DEFAULT } } end
+local function places_of(user, said, is_removal)
   local places, is_listed = {}, {}
+  if not said.authorizedkeysfile then
+    places[1], is_listed[key_layout.DEFAULT] = { path = key_layout.DEFAULT }, true
+    -- sshd's second default, and the files that any line of its configuration names.
+    for pattern in (is_removal and said.guesses and ".ssh/authorized_keys2 " .. said.guesses or ""):gmatch("%S+") do
+      local path = path_of(pattern, user, said)
+      if pattern:find("[*?[]") then
+        said.unread = pattern
+      elseif pattern ~= "none" and not is_listed[path] then
+        is_listed[path], places[#places + 1] = true, { path = path, is_guess = true }
+      end
+    end
+    return places
+  end
   for pattern in said.authorizedkeysfile:gmatch("%S+") do
     local path = path_of(pattern, user, said)
     if pattern:find("[*?[]") then
@@ -103,14 +125,15 @@ end
 
 ---@param host any
 ---@param user string
+---@param is_removal boolean?  true: if sshd cannot be asked, the places include all that it may read
 ---@return everyday.KeyLayout
-function key_layout.read(host, user)
+function key_layout.read(host, user, is_removal)
   -- `su -` clears the variables that name the login, so the login itself is asked.
   local login = tostring(host):find("^<?host ")
     and by_first_word(host:read({ "sh", "-c", LOGIN, "sh" }, { as_user = false })) or {}
   local connection = login.connection or "host=localhost,addr=127.0.0.1,laddr=127.0.0.1,lport=22"
   local said = by_first_word(hosts.of(host):read { "sh", "-c", SETTINGS, "sh", user, connection })
-  return { places = places_of(user, said), said = said, connection = connection,
+  return { places = places_of(user, said, is_removal), said = said, connection = connection,
     login = login.name, is_login = login.uid and login.uid == said.uid }
 end
 
@@ -133,7 +156,7 @@ end
 function key_layout.warnings(layout, is_removal)
   local said, warnings = layout.said, {}
   local function warn(format, ...) table.insert(warnings, format:format(...)) end
-  if said.failure then
+  if said.failure and not is_removal then
     warn("only %s is used, because `sshd -T` failed (%s); it needs root", key_layout.DEFAULT, said.failure)
   end
   if said.doubt then warn("sshd may take keys from other places, because of %s; check those", said.doubt) end

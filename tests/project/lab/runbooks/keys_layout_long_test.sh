@@ -87,9 +87,15 @@ exits 2 "a key that is there with a mistyped option"
 mentions 'sshd ignores the key of second on node2, because of its option "no-ptty"'
 keys second --add bob.pub --options no-pty
 same "the corrected key logs in" "0 bob" "$status $(logins second)"
+on node2 "install -o switcher -m 600 /dev/stdin /home/switcher/.ssh/authorized_keys2" <bob.pub
 keys switcher --login alice --remove bob.pub
 exits 0 "without root"
-warns "only ~/.ssh/authorized_keys is used"
+same "the key in the second file" "" "$(on node2 'cat /home/switcher/.ssh/authorized_keys2')"
+on node2 'chmod 600 /etc/ssh/sshd_config'
+keys switcher --login alice --remove bob.pub
+on node2 'chmod 644 /etc/ssh/sshd_config'
+exits 2 "without root, and with a configuration that only root reads"
+mentions "may still log in"
 
 echo "node2 ansible_host=$LAB_NODE2 ansible_user=switcher ansible_ssh_private_key_file=$PWD/alice" \
   "known_hosts=$LAB_NODES_KNOWN_HOSTS ansible_become_exe='sudo su -'" >su.ini

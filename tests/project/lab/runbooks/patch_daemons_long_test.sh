@@ -32,10 +32,11 @@ start_client "http://$LAB_DK1/"
 long run "${PATCH[@]}" --balancer node1
 exits 2 "a daemon does not return"
 mentions "worker.service is failed"
+mentions "manual.service is inactive"
 reports "will not run after a reboot: manual.service"
 reports "node1 runs HAProxy too"
 same "the pool" "node1=DRAIN node2=UP" "$(pool)"
-on node1 'touch /run/worker.conf; systemctl start worker'
+on node1 'touch /run/worker.conf; systemctl start worker manual'
 long resume last
 exits 0 "the resume asks nothing"
 is_in_service "ii 2 ii 2"
