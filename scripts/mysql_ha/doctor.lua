@@ -43,7 +43,8 @@ for _, note in ipairs(require("mysql_ha.lib.checks.timeouts").notes(group)) do p
 for _, warning in ipairs(group:survey().primary and report.read(group).warnings or {}) do
   print(report.printable(("Warning: %s."):format(warning.text)))
 end
-local rehearsal, all = require "mysql_ha.lib.checks.rehearsal", { unpack(assumptions.list) }
+local rehearsal = require "mysql_ha.lib.checks.rehearsal"
+local all = { unpack(assumptions --[[@as table]].list) }
 local lines, obstacle
 if require("mysql_ha.library").settings.heal.failover then
   table.insert(all, { id = "unattended", text = "mysql_ha.heal would replace a primary that has crashed.",

@@ -55,8 +55,8 @@ local function decide()
   end
   local silent = list.filter(survey.members, function(member) return not member.reachable end)
   for _, member in ipairs(silent) do
-    if not (findings.is_down(member) and restarted.was_down(group, poll, member.name))
-      or (survey.root or poll.name) ~= poll.name then
+    if not poll or (survey.root or poll.name) ~= poll.name
+      or not (findings.is_down(member) and restarted.was_down(group, poll, member.name)) then
       return refuse(("%s does not answer: %s"):format(member.name, member.error.message))
     end
     survey.root = poll.name
@@ -65,10 +65,11 @@ local function decide()
   if group:selection() == "" then survey.root = survey.root or single.name(survey) end
   if not survey.root then return refuse "the replicas do not show which server was the primary" end
   local doubt = restarted.doubt(restarted.read(group:get(survey.root)))
-  local facts = not doubt and evidence.read(group, REQUEST, survey)
-  doubt = doubt or silent[1] and restarted.gap(facts.members, poll)
   if doubt then return refuse(("%s stays read-only: %s"):format(survey.root, doubt)) end
 
+  local facts = evidence.read(group, REQUEST, survey)
+  local gap = silent[1] and poll and restarted.gap(facts.members, poll)
+  if gap then return refuse(("%s stays read-only: %s"):format(survey.root, gap)) end
   facts.members = list.filter(facts.members, function(member) return survey.by_name[member.name].reachable end)
   local result = decision.decide(facts, settings, REQUEST)
   local repair = result.action

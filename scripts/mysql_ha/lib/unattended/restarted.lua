@@ -67,12 +67,12 @@ end
 --- Whether a silent server cannot have become the primary since a poll: it was down already, while the primary was
 --- writable, and no run has changed it or any roles since.
 ---@param group mysql_ha.Group
----@param poll mysql_ha.Poll?
+---@param poll mysql_ha.Poll
 ---@param name string
 ---@return boolean
 function restarted.was_down(group, poll, name)
-  local age = poll and os.time() - poll.time
-  if not poll or poll.calls > MOST_CALLS or age < 0 or age > MOST_SECONDS then return false end
+  local age = os.time() - poll.time
+  if poll.calls > MOST_CALLS or age < 0 or age > MOST_SECONDS then return false end
   if not list.contains(poll.down, name) or group:get(name).rules.in_maintenance then return false end
   return not list.filter(procedure.sent_changes(age + 1), function(sent)
     return sent.host == name or group:get(name).aliases[sent.address]

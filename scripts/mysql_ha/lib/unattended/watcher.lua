@@ -141,7 +141,7 @@ function Watcher:obstacle(observed)
   local refuses = list.filter(observed.facts.members, function(member)
     return member.state == "unknown" and outage ~= nil and member.name == outage.server
   end)[1]
-  if not action then return decision.sentence(refuses and outage or refusal) end
+  if not action then return decision.sentence(assert(refuses and outage or refusal)) end
   if observed.change then return ("%s may still work: %s has changed meanwhile"):format(action.old, observed.change) end
   if (self.known.starts or 0) >= MOST_STARTS then
     return ("the failover of %s has not succeeded, and is not started again. `%s` names the next command")
