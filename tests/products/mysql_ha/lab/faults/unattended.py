@@ -14,7 +14,6 @@ import threading
 import time
 from pathlib import Path
 
-import aging
 import hosts
 import sites
 from clients import Application
@@ -162,12 +161,48 @@ class Incident:
         self.trial.heal()
         self.trial.check(self.application.is_served(PATIENCE), "no write succeeds after the restart")
 
+    def restart_while_down(self, primary):
+        """A slow start outlasts the last poll, and then a person has to decide."""
+        self.timer.await_calls(1)
+        pages, crash = len(self.pages()), hosts.crash(primary)
+        self.inject(crash)
+        self.trial.heal(crash)
+        self.trial.wait("a write or a page", lambda: self.application.is_served(1) or self.pages()[pages:], PATIENCE)
+        self.timer.await_calls(1)
+        is_served = self.application.is_served(5)
+        self.trial.count("restarts beside a dead server: " + ("reopened" if is_served else "paged"))
+        return is_served
+
+    def restart_without_replica(self):
+        self.inject(self.random.choice([hosts.crash, hosts.power_off])(self.random.choice(REPLICAS)))
+        self.restart_while_down(PRIMARY)
+        self.expect_no_failover()
+
+    def crash_and_restart(self):
+        """The new primary restarts while the old one is fenced."""
+        self.crash()
+        new = self.application.destination()
+        if not self.restart_while_down(new):
+            self.trial.opshost(["run", "mysql_ha.repair", "--accept-loss", "--yes", "--answer", "reopen=yes"])
+        self.trial.check(len(self.timer.starts) == 1, "a second failover has started")
+
+    def full_disk(self):
+        self.inject(hosts.full_disk(PRIMARY))
+        self.expect_page()
+        self.trial.check("disk is full" in self.pages()[0], f"the page lacks the cause: {self.pages()}")
+
+    def exhausted_connections(self):
+        self.inject(no_free_connection(PRIMARY))
+        self.timer.await_calls(2)
+        self.expect_no_failover()
+        # MySQL keeps a connection for administrators, so opshost may notice nothing.
+        for page in self.pages():
+            self.trial.check("It is alive" in page and "SIGKILL" not in page, f"the page misleads: {page}")
+            self.trial.count("pages about connections")
+
     def overload(self):
-        """The primary has no free connection, or gets the processor only for moments."""
-        if self.random.random() < 0.5:
-            self.inject(no_free_connection(PRIMARY))
-        else:
-            self.inject(starvation(PRIMARY))
+        """The primary gets the processor only for moments."""
+        self.inject(starvation(PRIMARY))
         self.timer.stop.wait(8)
         self.timer.await_calls(1)
         self.expect_no_failover()
@@ -242,7 +277,7 @@ def starvation(host):
 
 def draw_site(name, random):
     site = sites.Site(has_watcher=True, has_default_times=HAS_DEFAULT_TIMES, has_power_switch=True,
-                      is_aged=random.random() < 0.5, uses_names=random.random() < 0.3,
+                      uses_names=random.random() < 0.3,
                       logs_rows=random.random() < 0.5 or not sites.IS_MARIADB,
                       pool=("Transaction",) * (random.random() < 0.5))
     if name == "only_clients_reach_primary":
@@ -250,12 +285,6 @@ def draw_site(name, random):
     elif name in ("crash", "freeze", "primary_cut_off", "watcher_cut_off", "overload", "restart"):
         site.lossless, site.has_power_switch, site.has_ssh = (random.random() < share for share in (0.65, 0.65, 0.8))
     return site
-
-
-def remove_drift():
-    """One replica of the aged cluster has other settings. That is a warning about it, so no failover would start."""
-    with Server(PRIMARY) as primary, Server(REPLICAS[0]) as odd:
-        aging.configure(odd, {name: primary.value(f"SELECT @@GLOBAL.{name}") for name in aging.OTHER_SETTINGS})
 
 
 def prepare_replicas(trial):
@@ -276,10 +305,12 @@ def writable_servers():
 
 
 def check_starts(trial, application, timer):
+    # A failover refuses if the primary has restarted since the last observation, and that one then serves again.
+    is_replaced = application.destination() != PRIMARY
     for start in timer.starts:
         # A frozen primary may send the acknowledgement of an older write when it thaws.
         served = [write for write in application.ledger.acknowledged
-                  if write.server == PRIMARY and write.began > start - 2]
+                  if write.server == PRIMARY and write.began > start - 2 and (is_replaced or write.began < start)]
         trial.check(not served, f"a failover has started at {trial.clock(start)}, while the primary served its clients")
 
 
@@ -287,8 +318,6 @@ def scenario(name, trial):
     site = draw_site(name, trial.random)
     trial.summary.append(str(site).replace("has_watcher = True", "watched"))
     site.set_up_servers(trial)
-    if site.is_aged:
-        remove_drift()
     if HAS_DEFAULT_TIMES:
         prepare_replicas(trial)
     application = Application(site.pool, site.write_project(trial.folder))
@@ -310,6 +339,7 @@ def scenario(name, trial):
     writable = writable_servers()
     trial.check(len(writable) == 1, f"the writable servers are {writable}")
     check_starts(trial, application, timer)
+    trial.check(application.ledger.longest_gap() <= 60 or incident.lines("reports"), "a long outage has paged nobody")
     judge.check_primary(writable[0])
     trial.count("acknowledged writes", len(application.ledger.acknowledged))
     sites.leave_servers()
@@ -317,5 +347,5 @@ def scenario(name, trial):
 
 TURNS = ("crash power_failure kill_in_fence_hook watcher_cut_off freeze kill_at_any_time primary_cut_off overload"
          " power_failure replica_cut_off kill_at_any_time only_clients_reach_primary crash_without_replica restart"
-         " kill_in_fence_hook").split()
+         " full_disk exhausted_connections restart_without_replica crash_and_restart kill_in_fence_hook").split()
 main({name: functools.partial(scenario, name) for name in TURNS}, sys.argv[2:] or TURNS, first=[])
