@@ -22,6 +22,9 @@ steps "$(manifests m.yaml "force = true")"
 
 # The second attempt takes B from kubectl, and removes A, which the first one has shared with it.
 web web:1 "$A, $B" | starts_as
+# With kubectl's copy of its manifest, the step would refuse to leave B.
+kubectl annotate deployment web kubectl.kubernetes.io/last-applied-configuration- >/dev/null
+kubectl rollout status deployment/web >/dev/null
 before=$(picture)
 web web:bad "$A" >m.yaml
 long run p.lua
