@@ -11,7 +11,7 @@ sql db1 "CREATE TABLE app.product (id INT PRIMARY KEY, name VARCHAR(9), stock IN
 succeeds backup
 products() { sql db1 "SELECT CONCAT_WS(',', name, stock, low, high, cap, shelf, box) FROM app.product ORDER BY id" | xargs; }
 listed() {
-  sql db1 "SELECT CONCAT(reason, ': ', contested_columns, ';') FROM take_back_1.left_rows ORDER BY row_id" | xargs
+  sql db1 "SELECT CONCAT(CONCAT_WS(': ', reason, contested_columns), ';') FROM take_back_1.left_rows ORDER BY row_id" | xargs
 }
 
 wrong=$(commit db1 "UPDATE app.product SET name = CONCAT('x', id), stock = 100, low = 0, high = 0, cap = 0, shelf = 0")
@@ -22,12 +22,13 @@ exits 2 "a run with contested columns"
 mentions "app.product  0 to insert, 2 to update, 0 to delete, 0 as before, 3 left (partly restored: 3)"
 command=$(cat "$TMPDIR/stdout" "$TMPDIR/stderr" | sed -n 's/^.*  on db1: //p')
 
-sql db1 "UPDATE app.product SET name = 'later' WHERE id = 4"
+# The row 4 keeps its new name. So it does not need its old one, and the row 5 cannot get its own back.
+sql db1 "UPDATE app.product SET name = 'e' WHERE id = 4; INSERT INTO app.product (id, name) VALUES (6, 'd')"
 for attempt in first second; do
   holds "the $attempt call reports the further row" \
     grep -q "committed, but further rows are only partly restored" <(on db1 sh -c "$command" 2>&1 && echo passed)
-  same "the rows" "a,99,5,6,7,1,1 b,9,0,0,1,2,2 c,9,5,6,7,0,8 later,9,5,6,7,4,4 e,9,5,6,7,5,5" "$(products)"
+  same "the rows" "a,99,5,6,7,1,1 b,9,0,0,1,2,2 c,9,5,6,7,0,8 e,9,5,6,7,4,4 x5,100,0,0,0,0,5 d" "$(products)"
   same "the list" "partly restored: stock; partly restored: cap, high, low; partly restored: box, label, shelf;\
- partly restored: name;" "$(listed)"
+ partly restored: name; unique key;" "$(listed)"
 done
 finish
