@@ -266,7 +266,7 @@ local function rollback_of(lines, is_partial)
       if not has_undo and not irreversible(line) and not (line.step or {}).needs_no_undo then
         remaining[#remaining + 1] = line
       end
-      stays = stays or not has_undo and (remaining[#remaining] == line or irreversible(line))
+      if not has_undo and (remaining[#remaining] == line or irreversible(line)) then stays = true end
     end
   end
   if obstacle then return obstacle, remaining end

@@ -35,7 +35,7 @@ local function note_step(step, record)
   if not record and skips.has_ended_loop then notes.began_after_skip(step.path):set() end
   -- A ready step shows by itself whether it wants another state now.
   local may_be_outdated = not (step.frame.item_host or step.options.is_handler or step.options.is_ready_step)
-  if is_finished and record.changed and may_be_outdated and late_work.follows_skip(step.path) then
+  if record and is_finished and record.changed and may_be_outdated and late_work.follows_skip(step.path) then
     followers[step.path] = true
   end
   if not step.options.subjects then return end
