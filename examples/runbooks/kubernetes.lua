@@ -20,6 +20,7 @@ return procedure.define {
     helm_arguments = param.strings { optional = true, doc = "further flags, such as --force-conflicts" },
     workload = param.string { optional = true, doc = "whose settings the migration gets, if several run the image" },
     secrets = param.strings { default = {}, doc = "Secrets with further variables for the migration" },
+    allow_old_settings = param.boolean { default = false, doc = "the migration works with the deployed settings" },
     migrate = param.string { default = "./manage.py migrate", doc = "the command of the migration, in that image" },
     url = param.string { doc = "the health check of the application" },
     timeout = param.duration { default = "5m", doc = "how long the rollout may take" },
@@ -33,8 +34,8 @@ return procedure.define {
     local release = { chart = p.chart, version = p.chart_version, values_files = p.values, image = p.image,
       image_key = p.image_key, arguments = p.helm_arguments, url = p.url, timeout = p.timeout }
     helm.check(ctx, cluster, p.release, release)
-    helm.job(ctx, cluster, p.release, release,
-      { command = { "sh", "-c", p.migrate }, workload = p.workload, secrets = p.secrets })
+    helm.job(ctx, cluster, p.release, release, { command = { "sh", "-c", p.migrate }, workload = p.workload,
+      secrets = p.secrets, allow_old_settings = p.allow_old_settings })
     helm.release(ctx, cluster, p.release, release)
   end,
 }

@@ -26,12 +26,14 @@ local TRIGGERS = {
 }
 
 ---@param name string
+---@return string
 local function quoted(name) return "`" .. name:gsub("`", "``") .. "`" end
 
 -- `form` has @ for each name.
 ---@param names string[]
 ---@param form string
 ---@param separator string
+---@return string
 local function joined(names, form, separator)
   return table.concat(list.map(names, function(name) return (form:gsub("@", { ["@"] = quoted(name) })) end), separator)
 end
@@ -39,12 +41,15 @@ end
 -- The names in the one column of a query about a table.
 ---@param db mysql.Database
 ---@param sql string
+---@param ... string
+---@return string[]
 local function names_of(db, sql, ...)
   return list.map(db:query(sql, { ... }), function(row) return row.name end)
 end
 
 ---@param db mysql.Database
 ---@param name string
+---@return boolean
 local function has_table(db, name)
   return names_of(db, "SELECT table_name AS name FROM information_schema.tables WHERE table_schema = DATABASE()"
     .. " AND table_name = ?", name)[1] ~= nil
@@ -52,16 +57,19 @@ end
 
 ---@param db mysql.Database
 ---@param name string
+---@return string[]
 local function triggers_on(db, name)
   return names_of(db, "SELECT trigger_name AS name FROM information_schema.triggers WHERE event_object_schema ="
     .. " DATABASE() AND event_object_table = ?", name)
 end
 
--- Refuses a table that this method would damage. Returns the name of its key, and its columns.
+-- Refuses a table that this method would damage.
 ---@param ctx ops.procedure.Context
 ---@param db mysql.Database
 ---@param name string
 ---@param own_names string[]
+---@return string key
+---@return table[] columns
 local function inspect_table(ctx, db, name, own_names)
   local function refuse(reason) ctx:refuse(("the table %s %s"):format(name, reason)) end
   local about = db:one("SELECT table_type AS kind, engine AS engine FROM information_schema.tables WHERE table_schema ="
@@ -88,11 +96,13 @@ local function inspect_table(ctx, db, name, own_names)
   return id.name, columns
 end
 
--- Refuses a change that the copy cannot make. Returns the columns to copy, and those whose bytes must stay the same.
+-- Refuses a change that the copy cannot make.
 ---@param ctx ops.procedure.Context
 ---@param alter string
 ---@param id string
 ---@param columns table[]
+---@return string[] copied
+---@return string[] compared  their bytes must stay the same
 local function inspect_change(ctx, alter, id, columns)
   local changes = mysql.parse_changes("ALTER TABLE t " .. alter)
   if #changes ~= 1 or changes[1].verb ~= "ALTER" then

@@ -279,14 +279,16 @@ service account, security settings and resources. Variables that were added with
 - It gets no sidecars, probes, ports, lifecycle hooks, host name, grace period, gates, pod affinity or spread
   constraints. An init container runs only if it fills an emptyDir of the container.
 - It gets no claim that only one node can mount. A warning names the path; a SQLite database there is refused.
-- Secrets and ConfigMaps still have their old content. If the new settings need one that the upgrade creates, the Job
-  gets the old settings. Both cases are warnings. A first installation then needs `secrets`.]],
+- Before the upgrade, Secrets and ConfigMaps have their old content, and new ones do not exist. If that would give the
+  Job other settings than the workload, the step refuses without `allow_old_settings`. A first installation then needs
+  `secrets`.]],
   options = {
     command = { type = "string[]", doc = "the program and its arguments" },
     name = param.string { default = "migrate", doc = "the Job's name is that of the release, a hyphen, and this" },
     workload = param.string { optional = true,
       doc = "needed if several run the image with different settings, and none has the release's name" },
     secrets = param.strings { default = {}, doc = "Secrets with further variables, which override the workload's" },
+    allow_old_settings = param.boolean { default = false, doc = "the command works with the deployed settings" },
     timeout = param.duration { default = "30m", doc = "how long to wait for the Job" },
   },
   example = [[

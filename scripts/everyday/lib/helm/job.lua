@@ -177,12 +177,21 @@ return function(release, options)
   -- A random value would make each attempt another Job, which a saved plan does not allow.
   local is_random = key and not manifests.same(spec, settings_for(again[key], image))
   local missing = not_yet(spec, old, new)
+  -- With an old address of the database, a migration would succeed on the wrong one.
+  local function allow_old(reason)
+    if options.allow_old_settings then return end
+    release.ctx:refuse(reason .. ". If the command works with the old settings, give allow_old_settings."
+      .. " Otherwise release the new settings first, with the old image")
+  end
   if deployed and (missing[1] or is_random) then
-    warn_operator(release.ctx, ("the Job gets the old settings of %s, because the new ones %s"):format(key,
-      missing[1] and "need " .. table.concat(missing, ", ") .. " from the upgrade" or "differ in each rendering"))
+    local wanted = manifests.without_random(settings_for(again[key], image), spec)
     spec = settings.of(deployed_pod, deployed)
     for _, container in ipairs { spec.containers[1], unpack(spec.initContainers or {}) } do
       if container.image == deployed.image then container.image = new_image end
+    end
+    if not manifests.same(spec, wanted) then
+      allow_old(("the Job would get the old settings of %s, because the new ones %s"):format(key,
+        missing[1] and "need " .. table.concat(missing, ", ") .. " from the upgrade" or "differ in each rendering"))
     end
   elseif missing[1] then
     drop_missing(release, spec, old, new, options.secrets[1] ~= nil)
@@ -193,7 +202,7 @@ return function(release, options)
   drop_claims(release, spec)
   local _, changing = not_yet(spec, old, manifests.without_random(new, again))
   if changing[1] then
-    warn_operator(release.ctx, ("the Job reads %s before the upgrade changes it"):format(table.concat(changing, ", ")))
+    allow_old(("the Job would read %s before the upgrade changes it"):format(table.concat(changing, ", ")))
   end
   add_secrets(release, spec.containers[1], options.secrets)
   return spec

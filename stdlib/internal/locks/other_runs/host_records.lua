@@ -287,7 +287,7 @@ local function check_host(record, blocks, change, is_reachable)
   local lacks_block = text.any(blocks, function(block) return not text.find(record.blocks, block) end)
   -- If the run is killed, its first subject shows to which application its block belongs.
   local lacks_subject = blocks[1] and record.subjects[1] and not had_subject
-  HostRecord.has_used_plan = HostRecord.has_used_plan or change.is_unrepeatable
+  if change.is_unrepeatable then HostRecord.has_used_plan = true end
   local is_written = record.is_claimed and locks == record.locks
     and not (lacks_block or lacks_subject or record:lacks_use_of_plan())
   local latch = native.latch()

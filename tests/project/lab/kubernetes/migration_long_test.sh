@@ -90,9 +90,9 @@ exits 0 "nothing is left to do"
 
 kubectl create secret generic admin --from-literal DATABASE=mysql://admin@db/shop >/dev/null
 values "config: shop-2"
-long run "${release[@]}" --secrets admin
+refused "the Job would get the old settings"
+long run "${release[@]}" --secrets admin --allow-old-settings
 exits 0 "a release with a new ConfigMap, and a Secret for the migration"
-shows "the Job gets the old settings"
 migrated "mysql://admin@db/shop live by-hand made"
 
 values "config: shop-2, claim: true"
