@@ -371,6 +371,7 @@ module.record("RetryPolicy", "How often a step's `run` is retried", {
   { "wait", "duration", "pause after the first failure; doubles each time", default = "1s" },
   { "max_wait", "duration", "longest pause", default = "30s" },
 })
+local HOOK_NAMES = "the names that a computed name can have, so that a misspelt key of a step hook is refused"
 module.record("StepOptions", "A step", {
   { "key", "string", "its name in the journal, if the name itself may differ in a resume" },
   { "done", "function", "called as done(s): is the goal reached? Returns a boolean, the observed state and optionally"
@@ -401,6 +402,8 @@ module.record("StepOptions", "A step", {
   { "title", "string", "its line on the plan page; of its calls, only commands, SQL and requests appear below it" },
   { "host", "string|boolean", "the name of the host that it changes, for step hooks; false: it has none" },
   { "subject", "string", "the container, service or file that it changes, for step hooks" },
+  { "hook_names", "string[]", HOOK_NAMES },
+  { "rollback_needs_value", "boolean", "true: the `undo` of another step uses its value, so a `run` hook is refused" },
   { "undo_title", "string", "the same as `title` for its `undo`, on the page of a rollback" },
   { "impact", "string", 'what clients notice, for the plan page; "none" for a stop that they do not notice' },
   { "irreversible", "string", "what no rollback can restore. If the step has no `undo`, a rollback asks before it"
@@ -422,6 +425,7 @@ module.record("ContextWaitOptions", "A step that only waits", {
   { "key", "string", "its name in the journal, if the name itself may differ in a resume" },
   { "title", "string", "its line on the plan page, in place of its name" },
   { "host", "string|boolean", "the name of the host that it checks, for step hooks; false: it has none" },
+  { "hook_names", "string[]", HOOK_NAMES },
   { "recheck", "boolean", "false: a resume does not check it again, because the next change makes it false, or a guard"
     .. " checks the same", default = true },
   { "in_rollback", "boolean", IN_ROLLBACK },
@@ -439,6 +443,7 @@ module.record("HandlerOptions", "The step of a handler", {
   { "running", "function", "called before the body: does the service run? If not, a rollback calls `stop` first and"
     .. " does not call `run`. Not needed if `run` uses ops.service" },
   { "stop", "function", "stops the service; required with `running`" },
+  { "hook_names", "string[]", HOOK_NAMES },
   { "title", "string", "its line on the plan page; of its calls, only commands, SQL and requests appear below it" },
   { "impact", "string", "what clients notice, for the plan page" },
   { "timeout", "duration", "how long to wait for `verify`; default 60s. It also raises the default timeout of the"

@@ -58,9 +58,8 @@ function M.back_up(ctx, target, program, from)
   local step = ctx:section("1.1.2", {
     deviation = "mysqldump logs in over TCP. It has no --master-data, so that a restore replicates.",
   }, function()
-    -- A rollback needs its value.
     return ctx:step("back up " .. target.database, {
-      host = program.name, subject = path,
+      host = program.name, subject = path, rollback_needs_value = true,
       title = ("back up the config database %s"):format(target.database),
       run = function()
         program.machine:make_work_folder()

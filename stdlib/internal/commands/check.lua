@@ -133,6 +133,9 @@ local function check_file(file, all)
     end
   end
   if not file.is_built_in then lines = lines .. native.internal("check/private_use")(file) end
+  for _, message in ipairs(native.internal("site/step_comments").news(file.text, file.name)) do
+    lines = lines .. message .. "\n"
+  end
   native.say(lines)
   warnings = warnings + select(2, lines:gsub("\n", ""))
   local advice = has_mistake and overrides.migration_advice(file.name)

@@ -27,6 +27,7 @@ return function(module, method)
     { "host", "string|boolean", "the name of the host that it concerns, for step hooks; false: it has none" },
     { "timeout", "duration", "how long to wait for `done` after the answer", default = "60s" },
     { "every", "duration", "pause between two checks", default = "1s" },
+    { "hook_names", "string[]", "as for a step: the names that a computed name can have" },
   })
   module.record("SecretOptions", "A generated password", {
     { "length", "integer", "number of characters, from 8 to 1024", default = 32 },

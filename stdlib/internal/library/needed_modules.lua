@@ -105,6 +105,10 @@ return function(start)
   if type(start) == "string" then add(start) else queue[1] = start end
   for _, script in ipairs(queue) do
     problems[#problems + 1] = not script.is_built_in and overrides.conflict_in(script.text, script.file) or nil
+    for _, message in ipairs(script.is_built_in and {}
+      or native.internal("site/step_comments").news(script.text, script.file)) do
+      native.warn(message)
+    end
     local has_missing = false
     for _, module in ipairs(script.is_built_in and {} or tokens.required(script.text)) do
       local is_missing = is_of_other_library(module, script.file) and not select(2, find(module))

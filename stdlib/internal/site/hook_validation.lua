@@ -27,8 +27,15 @@ local function read(procedure, is_enough)
   local known, procedures = { steps = {}, sections = {}, has_gap = false }, { procedure }
   for _, name in ipairs(procedures) do
     local reader = native.internal("site/steps/reader")(name)
+    local comments = {}
+    for path, source in pairs(reader.files) do
+      text.append(comments, native.internal("site/step_comments").find(source, path))
+    end
     known.sections = text.unique(text.append(known.sections, reader.sections))
     for _, step in ipairs(reader.steps) do
+      -- A site's file that lacks the option must not lose the refusal.
+      local comment = text.find(comments, step.position, "step_position")
+      if comment and comment.option == "rollback_needs_value" then step.rollback_needs_value = true end
       known.has_gap = known.has_gap or step.kind == "gap" or text.find(step.keys, "*") ~= nil
       if step.kind == "procedure" and not text.find(procedures, step.names[1]) then
         table.insert(procedures, step.names[1])

@@ -50,19 +50,21 @@ local function body(self, arguments, call, position)
   return self:apply(at(arguments, position or #arguments), { unknown() }, { node = call.node })
 end
 
---- Completes a step by the comments above it.
----@param step site.Step
----@param node source.Node
-local function read_comments(step, node)
-  local above = node.file.text:sub(math.max(node.at - 1000, 1), node.at):gsub("\r", "")
-  step.rollback_needs_value = above:find("%-%- A rollback needs its value%.\n[^\n]*$") ~= nil
-  local listed = (above:match("^.*%-%- Step names: (.*)\n[^\n]*$") or "\n"):gsub("\n%s*%-%-", "")
-  for position, key in ipairs(not listed:find("\n") and { unpack(step.keys) } or {}) do
-    local declared = text.map(text.words(listed, "%s*([^;]+)"), function(one) return names.matches(key, one)
-      and one end)
-    step.keys[position] = table.remove(declared, 1) or key
-    text.append(step.keys, declared)
+--- Replaces the patterns of computed names by those of the option `hook_names` that they match.
+---@param keys string[]
+---@param options source.Value
+---@return string[]
+local function declared_keys(keys, options)
+  local listed, found = option(options, "hook_names"), {}
+  local is_known = values.kind(listed) == "table" and not listed.extra
+  for _, key in ipairs(keys) do
+    local declared = text.map(is_known and listed.fields or {}, function(one)
+      local pattern = values.pattern(values.text(one))
+      return names.matches(key, pattern) and pattern
+    end)
+    text.append(found, declared[1] and declared or { key })
   end
+  return found
 end
 
 --- Adds a step that takes hooks.
@@ -80,11 +82,12 @@ local function add_step(self, kind, name, options, call, keys, complete)
     "key") }))) do
     table.insert(about.keys, values.pattern(values.text(one)))
   end
-  if not self.skim_depth then read_comments(about, call.node) end
+  about.keys = declared_keys(about.keys, options)
   local hooks = self:hooks_for(about.keys)
   self:hooked(hooks, call, function()
     local step, undo = self:add(kind, name, call), option(options, "undo")
-    step.keys, step.rollback_needs_value = text.unique(about.keys), about.rollback_needs_value
+    step.keys = text.unique(about.keys)
+    step.rollback_needs_value = text.find(values.alternatives(option(options, "rollback_needs_value")), true)
     if complete then return complete(step) end
     local run = option(options, "run")
     if values.kind(run) == "function" and not run.node.body[1] and values.truth(undo) == false then

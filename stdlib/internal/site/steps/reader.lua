@@ -1,6 +1,4 @@
 -- Reads the steps of a procedure from its source, in the order in which they run, for its runbook.
--- Two comments above a step help it: `-- Step names: one; another` declares computed names, and
--- `-- A rollback needs its value.` makes the step refuse a `run` hook.
 local native = ...
 
 local Evaluation = native.internal("source/statements")
