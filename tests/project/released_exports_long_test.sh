@@ -54,8 +54,11 @@ same "it is beside the command" '>>>>>>> chown' "$(grep -A 1 '^>>>>>>>' site/ark
 sed -i '/^<<<<<<</,/^>>>>>>>/d; s/"chown", "-R"/"chown", "-hR"/' site/ark/recovery/broker.lua
 run check site
 exits 0 "it is resolved"
+for library in ark hotdb; do
+  holds "the copies of $library have the site's command" grep -rqF --include='*.lua' -- "-hR" site/$library
+done
 for procedure in ark.recovery.broker hotdb.upgrade.node; do
   run scripts runbook --scripts site $procedure
-  holds "the runbook of $procedure has the site's command" grep -qF -- "-hR" "$TMPDIR/stdout"
+  holds "$procedure uses the site's copy" grep -qF " replaces ${procedure%%.*}." "$TMPDIR/stdout"
 done
 finish

@@ -121,7 +121,7 @@ return {
       { name = "--scripts", shared = true, repeated = true }, { name = "--project", shared = true },
       { name = "--all", doc = "list the built-in modules too" },
       { name = "--json", shared = true, doc = "as JSON; the list has all modules" },
-      { name = "--markdown", doc = "the runbook as Markdown, for a change ticket" },
+      { name = "--markdown", doc = "the runbook as Markdown" },
     },
   },
   {

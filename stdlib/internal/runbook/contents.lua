@@ -1,141 +1,109 @@
--- The runbook of a procedure as data, with the site's edits and without secrets.
+-- What the source of a procedure says for certain, as data and without secrets. Only a plan knows hosts and commands.
 local native = ...
 
 local classifier = native.internal("secrets/classifier")
 local file = native.internal("site/file")
 local names = native.internal("names")
 local page = native.internal("site/settings_page")
+local registry = native.internal("library/registry")
 local text = native.internal("front/text")
-local tree = native.internal("source/tree")
 local values = native.internal("source/values")
-
---- A section, loop, condition, group, guard, hook or called procedure around steps. Equal ids mean the same one.
----@class runbook.Heading
----@field id integer
----@field text string
----@field is_loop boolean?
----@field is_condition boolean?
----@field section string?
----@field deviation string?
-
----@class runbook.Command
----@field text string
----@field settings string[]
----@field position string?
----@field conditions string[]
----@field is_unread boolean?  a call that was not followed
 
 ---@class runbook.Step
 ---@field kind string
----@field name string
+---@field name string  `*` stands for a computed part
 ---@field keys string[]  for step hooks
----@field section string?
----@field within runbook.Heading[]
----@field position string
----@field text string?
----@field run runbook.Command[]?
----@field undo runbook.Command[]?
----@field is_of_block boolean?
+---@field sections string[]  their ids
+---@field positions string[]
 
 ---@class runbook.Runbook
 ---@field procedure string
 ---@field summary string?
 ---@field source string?
 ---@field edits string[]
+---@field sections site.ManualSection[]
 ---@field steps runbook.Step[]
+---@field settings { name: string, value: string, from: string }[]  `value` is in Lua's syntax
 
 local list = native.globals.require("data").list
-local NEGATIONS = { ["=="] = " ~= ", ["~="] = " == " }
 
----@param marked string
+---@param value string
 ---@return string
-local function masked(marked) return values.shown(native.internal("site/steps/masked")(marked)) end
+local function masked(value) return (classifier.mask(value, {})) end
 
---- The source of a condition, or of its opposite.
----@param node source.Node
----@param holds boolean
----@return string
-local function condition(node, holds)
-  if holds then return tree.source(node) end
-  if node.operator == "not" then return tree.source(node.operand) end
-  if NEGATIONS[node.operator] then
-    return tree.source(node.left) .. NEGATIONS[node.operator] .. tree.source(node.right)
-  end
-  return (node.kind == "binary" and "not (%s)" or "not %s"):format(tree.source(node))
-end
-
----@param context source.Context
----@return string?
-local function label_of(context)
-  if context.condition then return "if " .. condition(context.condition, context.holds) end
-  if not context.unless_all then return context.label end
-  local parts = text.map(context.unless_all, function(one)
-    local part = condition(one.condition, one.holds)
-    return one.holds and one.condition.operator == "or" and "(" .. part .. ")" or part
-  end)
-  return parts[1] and "unless " .. table.concat(parts, " and ") or "unless a loop before it has returned"
-end
-
---- The headings around a step, or those around a command inside its step.
 ---@param context source.Context?
----@param known table<source.Context|"count", any>  the headings so far
----@return runbook.Heading[]
-local function headings(context, known)
-  local found = {}
-  while context and not context.is_step do
-    local label = not known[context] and label_of(context)
-    if label then
-      known.count = known.count + 1
-      known[context] = { id = known.count, text = masked(native.redact_lua(label)), is_loop = context.is_loop,
-        is_condition = context.is_uncertain and not context.is_hook or nil, section = context.section,
-        deviation = context.deviation and masked(context.deviation) }
-    end
-    if known[context] then table.insert(found, 1, known[context]) end
-    context = context.parent
-  end
-  return list(found)
+---@return string?
+local function section_of(context)
+  while context and not context.section do context = context.parent end
+  return context and context.section
 end
 
---- A command that several branches send is listed once.
----@param commands site.Command[]?
----@param known table
----@return runbook.Command[]?
-local function commands_of(commands, known)
-  local found, seen = {}, {}
-  for _, command in ipairs(commands or {}) do
-    local key = values.shown(command.text) .. "\0" .. (command.position or "")
-    local conditions = text.map(headings(command.context, known), function(one) return one.text end)
-    if not seen[key] then
-      seen[key] = { text = masked(command.text), settings = list(command.settings), position = command.position,
-        conditions = list(conditions), is_unread = command.is_unread }
-      found[#found + 1] = seen[key]
-    elseif seen[key].conditions[1] then
-      seen[key].conditions = list { conditions[1] and "in several cases" or nil }
-    end
-  end
-  return commands and list(found)
-end
-
---- The settings and copies of the site that the procedure reads, and its hooks.
+--- Each name once, with all of its sections and places.
 ---@param reader site.StepReader
----@return string[]
-local function edits_of(reader)
-  local edits = {}
-  for _, section in ipairs(names.sorted(reader.settings_in_use)) do
-    for _, entry in ipairs(page.values(reader.settings_in_use[section])) do
-      local is_secret = classifier.of_name(entry.name:match("[^.]*$")) == "secret"
-      edits[#edits + 1] = entry.from ~= "default" and ("%s.%s = %s, in %s"):format(section, entry.name,
-        is_secret and "***" or masked(native.redact_lua(page.literal(entry.value))), entry.from) or nil
+---@return runbook.Step[]
+local function steps_of(reader)
+  local steps, by_name = {}, {}
+  local function add(known, more) return list(text.unique(text.append(known, more))) end
+  for _, step in ipairs(reader.steps) do
+    for _, name in ipairs(step.names) do
+      local id = step.kind .. ": " .. name
+      local found = by_name[id] or { kind = step.kind, name = masked(name), keys = {}, sections = {}, positions = {} }
+      if not by_name[id] then steps[#steps + 1], by_name[id] = found, found end
+      found.keys = add(found.keys, text.map(step.keys, masked))
+      found.sections = add(found.sections, { section_of(step.context) })
+      found.positions = add(found.positions, { step.position })
     end
   end
+  return list(steps)
+end
+
+---@param reader site.StepReader
+---@return site.ManualSection[]
+local function sections_of(reader)
+  local is_listed = {}
+  return list(text.map(reader.manual_sections, function(section)
+    local id = section.id .. " " .. section.position
+    if is_listed[id] then return nil end
+    is_listed[id], section.deviation = true, section.deviation and masked(section.deviation)
+    return section
+  end))
+end
+
+--- The settings of the procedure's library, and the others that its source loads.
+---@param reader site.StepReader
+---@param procedure string
+---@return table[]
+local function settings_of(reader, procedure)
+  local sections, settings = reader.settings_in_use, {}
+  for dot in procedure:gmatch(procedure:find("^/") and "%z" or "()%.") do
+    local name = procedure:sub(1, dot - 1)
+    sections[name] = registry.section(name)
+  end
+  for _, section in ipairs(names.sorted(sections)) do
+    for _, entry in ipairs(page.values(sections[section])) do
+      local name = text.join(".", section, entry.name)
+      local is_secret = classifier.of_name(name:match("[^.]*$")) == "secret"
+      settings[#settings + 1] = { name = name, from = entry.from,
+        value = is_secret and "***" or masked(native.redact_lua(page.literal(entry.value))) }
+    end
+  end
+  return list(settings)
+end
+
+--- The site's copies that the procedure reads, and its hooks.
+---@param reader site.StepReader
+---@param site table?
+---@param procedure string
+---@return string[]
+local function edits_of(reader, site, procedure)
+  local edits, steps = {}, site and site.steps or {}
   for _, module in ipairs(names.sorted(reader.copies)) do
     edits[#edits + 1] = ("%s replaces %s; `opshost scripts diff` shows how"):format(reader.copies[module], module)
   end
-  local has_calls = text.any(reader.steps, function(step) return step.kind == "procedure" end)
-  for _, key in ipairs(names.sorted(reader.hook_keys)) do
-    local remark = has_calls and ", which also apply in the procedures that it calls"
-      or not reader.hook_keys[key] and ", which match no step below" or ""
-    edits[#edits + 1] = ('hooks for "%s", in %s%s'):format(key, file.path, remark)
+  for _, entry in ipairs(native.internal("site/hook_entries")(steps, procedure)) do
+    for _, key in ipairs(names.sorted(steps[entry])) do
+      edits[#edits + 1] = ('hooks for "%s", in %s'):format(key, file.path)
+    end
   end
   return list(edits)
 end
@@ -144,21 +112,14 @@ end
 ---@param name string  as it was typed
 ---@return runbook.Runbook
 local function read(procedure, name)
-  local reader, known = native.internal("site/steps/reader")(procedure, file.read_if_module()), { count = 0 }
-  local steps = text.map(reader.steps, function(step)
-    local within, section = headings(step.context, known), nil
-    for _, heading in ipairs(within) do section = heading.section or section end
-    return { kind = step.kind, name = masked(table.concat(step.names, " or ")),
-      keys = list(text.map(step.keys, masked)), section = section, within = within, position = step.position,
-      text = step.text and masked(step.text), run = commands_of(step.run, known), undo = commands_of(step.undo, known),
-      is_of_block = step.is_of_block }
-  end)
+  local site = file.read_if_module()
+  local reader = native.internal("site/steps/reader")(procedure, true)
   local function field(key)
     local value = values.index(reader.definition, key)
-    return type(value) == "string" and masked(value) or nil
+    return type(value) == "string" and masked(values.pattern(value)) or nil
   end
-  return { procedure = name, summary = field "summary", source = field "source", edits = edits_of(reader),
-    steps = list(steps) }
+  return { procedure = name, summary = field "summary", source = field "source", sections = sections_of(reader),
+    steps = steps_of(reader), settings = settings_of(reader, procedure), edits = edits_of(reader, site, procedure) }
 end
 
 --- It runs site.lua and the settings files, but allows them no change.

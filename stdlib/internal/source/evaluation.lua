@@ -9,8 +9,6 @@ local NIL, unknown = values.NIL, values.unknown
 --- What is around a piece of code: a condition, a loop, or what a subclass adds.
 ---@class source.Context
 ---@field parent source.Context?
----@field label string?  for people
----@field condition source.Node?
 ---@field holds boolean?  the condition's result in here
 ---@field tested source.Value?  the condition's value
 ---@field is_uncertain boolean?  the code may not run
@@ -26,7 +24,7 @@ local NIL, unknown = values.NIL, values.unknown
 ---@alias source.Values { [integer]: source.Value, is_open: boolean? }
 
 --- With `has_arguments`, the call gets the arguments that its expression lists.
----@alias source.Call { node: source.Node, scope: source.Scope?, has_arguments: boolean? }
+---@alias source.Call { node: source.Node, has_arguments: boolean? }
 
 ---@class source.Evaluation
 ---@field context source.Context
@@ -35,7 +33,6 @@ local NIL, unknown = values.NIL, values.unknown
 ---@field exits { kind: string, context: source.Context, results: source.Values? }[]  of the current function
 ---@field active table<source.Node, integer?>
 ---@field skim_depth integer?  while skimming: how many calls may still be nested
----@field is_later boolean?  the code runs at an unknown time, so variables of outer functions may have changed
 ---@field effort integer  how many blocks it has followed
 ---@field limit integer?  the effort at which it leaves out the further calls of a function that does not matter
 ---@field matters fun(self: any, fn: source.Value, arguments: source.Values): boolean
@@ -43,7 +40,7 @@ local NIL, unknown = values.NIL, values.unknown
 ---@field globals source.Value
 ---@field natives table<string, fun(self: any, arguments: source.Values, call: source.Call): source.Values?>
 ---@field call_unknown fun(self: any, callee: source.Value, arguments: source.Values, call: source.Call): source.Values?
----@field not_followed fun(self: any, why: string, given: source.Values, call: source.Call, matters: any, fn: any)
+---@field not_followed fun(self: any, why: string, given: source.Values, call: source.Call, matters: any)
 ---@field is_secret fun(name: string, value: string): boolean
 ---@field is_lazy fun(name: string): boolean  a module that is read at its first use
 local Evaluation = { UNKNOWN = { is_open = true } }
@@ -129,7 +126,7 @@ function Evaluation:store(object, key, value)
       one.extra, one.has_any_key = one.extra or {}, one.has_any_key or not is_position
       if #one.extra == MOST_EXTRAS then value = unknown() end
       if not self.skim_depth and value ~= NIL and #one.extra <= MOST_EXTRAS then
-        table.insert(one.extra, { value = value, is_certain = is_certain, repeats = region < self.context.loop })
+        table.insert(one.extra, value)
       end
     end
   end
@@ -157,28 +154,6 @@ function Evaluation.variable(scope, name)
   return scope
 end
 
---- Follows variables and parameters to the expression that gave them their value.
----@param node source.Node
----@param scope source.Scope?
----@return source.Node
----@return source.Scope?
-function Evaluation.origin(node, scope)
-  local variable = node.kind == "name" and Evaluation.variable(scope, node.name)
-  if not (variable and variable.source) then return node, scope end
-  return Evaluation.origin(variable.source, variable.source_scope)
-end
-
---- What people call a variable or field. A parameter has the name that the caller has for it.
----@param node source.Node
----@param scope source.Scope?
----@return string?
-local function name_of(node, scope)
-  if node.kind == "index" then return type(node.key.value) == "string" and node.key.value or nil end
-  if node.kind ~= "name" then return nil end
-  local variable = Evaluation.variable(scope, node.name)
-  return variable and variable.source and name_of(variable.source, variable.source_scope) or node.name
-end
-
 --- The value for a variable or field of this name. A password in the source stays unknown.
 ---@param value source.Value
 ---@param name any
@@ -186,8 +161,8 @@ end
 function Evaluation:bound(value, name)
   if type(name) ~= "string" then return value end
   local constant = type(value) == "string" and values.constant(value)
-  if constant and self.is_secret(name, constant) then return values.text(unknown(name)) end
-  return values.named(value, name)
+  if constant and self.is_secret(name, constant) then return values.text(unknown()) end
+  return value
 end
 
 --- Whether a condition holds here; nil: only a run knows. Parameters of the procedure never change.
@@ -225,26 +200,20 @@ expressions["function"] = function(_, node, scope) return { kind = "function", n
 
 expressions["name"] = function(self, node, scope)
   local variable = self.variable(scope, node.name)
-  if not variable then return values.named(values.index(self.globals, node.name), node.name) end
+  if not variable then return values.index(self.globals, node.name) end
   if node.name == "..." then return at(variable.value, 1) end
   if variable.load then variable.value, variable.load = variable.load(), nil end
-  local is_scalar = variable.value == NIL or type(variable.value) == "boolean" or type(variable.value) == "number"
-  local may_have_changed = self.is_later and variable.exits ~= self.exits and node.file.assigned[node.name]
-  return is_scalar and may_have_changed and unknown(node.name) or variable.value
+  return variable.value
 end
 
 expressions["index"] = function(self, node, scope)
   local value = values.index(self:value(node.object, scope), self:value(node.key, scope))
-  if value == NIL and self.stray_fields[node.key.value] then value = unknown() end
-  local kind = values.kind(value)
-  if kind ~= "unknown" and kind ~= "choice" then return value end
-  local owner, field = name_of(node.object, scope), name_of(node, scope)
-  return values.named(value, owner and field and owner .. "." .. field or field or owner, true)
+  if value == NIL and self.stray_fields[node.key.value] then return unknown() end
+  return value
 end
 
 expressions["table"] = function(self, node, scope)
   local object, listed = self:new_table(), {}
-  object.node = node
   for _, entry in ipairs(node.entries) do
     if entry.key then
       local key = self:value(entry.key, scope)
@@ -258,7 +227,7 @@ expressions["table"] = function(self, node, scope)
   -- A call after other elements is taken for one value.
   local last = listed[#listed]
   if elements.is_open and (not listed[2] or (last.callee or last).name == "unpack" or last.name == "...") then
-    object.extra = { { value = unknown(), repeats = true } }
+    object.extra = { unknown() }
   end
   return object
 end
@@ -300,7 +269,7 @@ function Evaluation:logical(node, left, scope)
   local needs, truth = node.operator == "and", self:truth(left)
   if truth == needs then return self:value(node.right, scope) end
   if truth ~= nil then return needs and values.truth(left) == nil and values.any_of { false, NIL } or left end
-  local right, exit = self:within({ condition = node.left, holds = needs, tested = left, is_uncertain = true },
+  local right, exit = self:within({ holds = needs, tested = left, is_uncertain = true },
     self.value, self, node.right, scope)
   local kept = values.map(left, function(one)
     if needs and values.kind(one) == "unknown" then return values.any_of { false, NIL } end
@@ -323,7 +292,7 @@ expressions["binary"] = function(self, node, scope)
   if OPERATORS[operator] and values.kind(left) == "number" and values.kind(right) == "number" then
     return OPERATORS[operator](values.constant(left), values.constant(right))
   end
-  return { kind = "unknown", is_number = true, node = node }
+  return { kind = "unknown", is_number = true }
 end
 
 ---@param node source.Node
@@ -376,8 +345,7 @@ function Evaluation:apply(callee, arguments, call)
   local possible, lists = values.operand(callee), {}
   if values.kind(possible) ~= "choice" then return self:apply(possible, arguments, call) end
   for index, one in ipairs(possible) do
-    local label = ("in case %d of %d for %s"):format(index, #possible, callee.name or "the function")
-    lists[index] = self:within({ label = label, is_uncertain = true }, self.apply, self, one, arguments, call)
+    lists[index] = self:within({ is_uncertain = true }, self.apply, self, one, arguments, call)
   end
   return self.any_results(lists)
 end
@@ -388,20 +356,9 @@ end
 function Evaluation:results(node, scope)
   local callee = self:value(node.callee, scope)
   local arguments = self:list(node.arguments, scope, node.method and { callee })
-  local call = { node = node, scope = scope, has_arguments = true }
+  local call = { node = node, has_arguments = true }
   local results = self:apply(node.method and values.index(callee, node.method) or callee, arguments, call)
-  return results == UNKNOWN and { { kind = "unknown", node = node }, is_open = true } or results
-end
-
---- The expression of an argument.
----@param call source.Call
----@param index integer
----@return source.Node?
-function Evaluation.argument(call, index)
-  if not call.has_arguments then return nil end
-  local node = call.node
-  if not node.method then return node.arguments[index] end
-  return index == 1 and node.callee or node.arguments[index - 1]
+  return results == UNKNOWN and { unknown(), is_open = true } or results
 end
 
 return Evaluation

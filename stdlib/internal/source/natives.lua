@@ -3,7 +3,6 @@ local native = ...
 
 local Evaluation = native.internal("source/evaluation")
 local text = native.internal("front/text")
-local tree = native.internal("source/tree")
 local values = native.internal("source/values")
 
 local NIL, at, unknown = values.NIL, Evaluation.at, values.unknown
@@ -30,7 +29,7 @@ local function shuffle(self, list)
   for _, one in ipairs(values.only(list, "table")) do
     one.extra = one.extra or {}
     for index = 1, (self.skim_depth or one.setting) and 0 or values.length(one) do
-      table.insert(one.extra, { value = one.fields[index], repeats = true })
+      table.insert(one.extra, one.fields[index])
       one.fields[index] = nil
     end
   end
@@ -102,7 +101,7 @@ natives["table.concat"] = function(_, arguments)
   if values.kind(list) ~= "table" or arguments[3] or values.length(list) == 0 then return nil end
   local parts = text.map({ unpack(list.fields, 1, values.length(list)) }, values.text)
   parts[#parts + 1] = list.extra and values.text(unknown())
-  return { (list.setting and "\3" .. list.setting .. "\4" or "") .. table.concat(parts, separator) }
+  return { table.concat(parts, separator) }
 end
 
 natives["string.format"] = function(_, arguments)
@@ -143,34 +142,13 @@ for _, name in ipairs { "find", "gsub", "lower", "match", "sub", "upper" } do
     end
     local results = { pcall(string[name], unpack(given)) }
     if not table.remove(results, 1) or arguments.is_open then return nil end
-    if type(results[1]) == "string" then results[1] = (tostring(arguments[1]):match("\3.-\4") or "") .. results[1] end
     return results[1] == nil and { NIL } or results
   end
 end
 
--- A command of the settings stays one text, because its secrets are found by their neighbours.
-natives["ops.text.fields"] = function(self, arguments)
-  local line = at(arguments, 1)
-  if type(line) ~= "string" or arguments[2] or not line:find("^\3") then return nil end
-  local words = self:new_table()
-  words.extra, words.line = { { value = unknown(), repeats = true } }, line
-  return { words }
-end
-
---- The label of a loop over an argument.
----@param call source.Call
----@param index integer
----@param fn source.Value  gets the items
----@return string
-local function label_of(call, index, fn)
-  local list = Evaluation.argument(call, index)
-  return ("for each %s in %s"):format(values.kind(fn) == "function" and fn.node.parameters[1] or "item",
-    list and tree.source(list) or "a list")
-end
-
 natives["ops.list.map"] = function(self, arguments, call)
   local results, fn = self:new_table(), at(arguments, 2)
-  self:iterate(at(arguments, 1), true, label_of(call, 1, fn), function(index, element)
+  self:iterate(at(arguments, 1), true, function(index, element)
     local result = at(self:apply(fn, { element, index }, { node = call.node }), 1)
     self:within({ is_uncertain = values.truth(result) == nil }, self.append, self, results, values.operand(result))
   end)
@@ -179,7 +157,7 @@ end
 
 natives["ops.list.filter"] = function(self, arguments)
   local results = self:new_table()
-  results.extra = { { value = values.element(at(arguments, 1)), repeats = true } }
+  results.extra = { values.element(at(arguments, 1)) }
   return { results }
 end
 
@@ -187,10 +165,10 @@ natives["ops.table.merge"] = function(self, arguments)
   local merged = self:new_table()
   for _, object in ipairs(arguments) do
     if values.truth(object) ~= false then
-      self:iterate(object, false, "", function(key, value) self:store(merged, key, value) end)
+      self:iterate(object, false, function(key, value) self:store(merged, key, value) end)
     end
   end
   return { merged }
 end
 
-return { natives = natives, caught = caught, from = from, label_of = label_of }
+return { natives = natives, caught = caught, from = from }

@@ -2,7 +2,6 @@
 local native = ...
 
 local text = native.internal("front/text")
-local tree = native.internal("source/tree")
 local values = native.internal("source/values")
 
 ---@class source.Evaluation
@@ -21,12 +20,9 @@ local MOST_EFFORT, HELPER_EFFORT = 200000, 150
 ---@param scope source.Scope?
 ---@param name string
 ---@param value source.Value
----@param source source.Node?  the expression of the value
----@param source_scope source.Scope?
 ---@return source.Scope
-function Evaluation:declare(scope, name, value, source, source_scope)
-  return { parent = scope, name = name, value = self:bound(value, name), region = self.context.region,
-    exits = self.exits, source = source, source_scope = source_scope }
+function Evaluation:declare(scope, name, value)
+  return { parent = scope, name = name, value = self:bound(value, name), region = self.context.region }
 end
 
 ---@param kind string
@@ -45,12 +41,12 @@ function Evaluation:continue_after(base, first)
   for index = first, self.exit and 0 or #self.exits do
     local conditions, context = {}, self.exits[index].context
     while context and context ~= base do
-      if context.condition and not context.follows_exit then table.insert(conditions, 1, context) end
+      if context.tested and not context.follows_exit then table.insert(conditions, 1, context) end
       context = context.parent
     end
     local only = not conditions[2] and conditions[1] and conditions[1].parent == base and conditions[1]
-    self:enter(only and { condition = only.condition, holds = not only.holds, tested = only.tested, is_uncertain = true,
-      follows_exit = true } or { unless_all = conditions, is_uncertain = true })
+    self:enter(only and { holds = not only.holds, tested = only.tested, is_uncertain = true, follows_exit = true }
+      or { is_uncertain = true })
   end
 end
 
@@ -90,22 +86,20 @@ function Evaluation:block(block, scope)
 end
 
 --- Follows a body that may run any number of times. It is skimmed first, for what the earlier passes have changed.
----@param label string
 ---@param body function
 ---@return any
-function Evaluation:loop(label, body)
+function Evaluation:loop(body)
   if not self.skim_depth and self.effort <= (self.limit or MOST_EFFORT) then
     self:skim(LOOP_SKIM_DEPTH, function() self:within({ is_loop = true }, body) end)
   end
-  return (self:within({ label = label, is_loop = true }, body))
+  return (self:within({ is_loop = true }, body))
 end
 
 --- Calls `each` with the keys and values of a table: with the known ones in their order, then once for all others.
 ---@param object source.Value
 ---@param is_list boolean
----@param label string
 ---@param each fun(key: source.Value, value: source.Value)
-function Evaluation:iterate(object, is_list, label, each)
+function Evaluation:iterate(object, is_list, each)
   object = values.operand(object)
   local is_known = values.kind(object) == "table" and self.effort <= (self.limit or MOST_EFFORT)
   local keys = is_known and values.keys(object) or {}
@@ -125,7 +119,7 @@ function Evaluation:iterate(object, is_list, label, each)
     if self.exit or not object.extra and not may_grow then return end
     rest = { kind = "table", fields = {}, extra = object.extra }
   end
-  self:loop(label, function() each({ kind = "unknown", is_number = is_list }, values.element(rest)) end)
+  self:loop(function() each({ kind = "unknown", is_number = is_list }, values.element(rest)) end)
 end
 
 --- Wraps the statement of a loop, which `break` leaves.
@@ -141,11 +135,9 @@ local function breakable(run)
 end
 
 statements["for"] = breakable(function(self, node, scope)
-  local iterator, source = at(self:list(node.values, scope), 1), node.values[1]
+  local iterator = at(self:list(node.values, scope), 1)
   local is_known = values.kind(iterator) == "iterator"
-  local label = ("for each %s in %s"):format(node.names[#node.names],
-    tree.source(is_known and source.arguments and source.arguments[1] or source))
-  self:iterate(is_known and iterator.object or values.unknown(), is_known and iterator.is_list, label, function(...)
+  self:iterate(is_known and iterator.object or values.unknown(), is_known and iterator.is_list, function(...)
     local inner, given = scope, is_known and { ... } or UNKNOWN
     for index, name in ipairs(node.names) do inner = self:declare(inner, name, at(given, index)) end
     self:block(node.body, inner)
@@ -154,18 +146,19 @@ end)
 
 statements.count = breakable(function(self, node, scope)
   self:list(node.values, scope)
-  self:loop(("for %s from %s to %s"):format(node.names[1], tree.source(node.values[1]), tree.source(node.values[2])),
-    function() self:block(node.body, self:declare(scope, node.names[1], { kind = "unknown", is_number = true })) end)
+  self:loop(function()
+    self:block(node.body, self:declare(scope, node.names[1], { kind = "unknown", is_number = true }))
+  end)
 end)
 
 statements["while"] = breakable(function(self, node, scope)
-  self:loop(node.condition.value and "repeatedly" or "while " .. tree.source(node.condition), function()
+  self:loop(function()
     if values.truth(self:value(node.condition, scope)) ~= false then self:block(node.body, scope) end
   end)
 end)
 
 statements["repeat"] = breakable(function(self, node, scope)
-  self:loop("until " .. tree.source(node.condition), function()
+  self:loop(function()
     self:value(node.condition, self:block(node.body, scope))
   end)
 end)
@@ -179,7 +172,7 @@ statements["if"] = function(self, node, scope)
     return
   end
   local function branch(holds, block)
-    return select(2, self:within({ condition = node.condition, holds = holds, tested = tested, is_uncertain = true },
+    return select(2, self:within({ holds = holds, tested = tested, is_uncertain = true },
       self.block, self, block, scope))
   end
   local exit, other_exit = branch(true, node.body), branch(false, node.otherwise)
@@ -197,7 +190,7 @@ statements["local"] = function(self, node, scope)
   end
   local given, inner = self:list(node.values, scope), scope
   for index, name in ipairs(node.names) do
-    inner = self:declare(inner, name, at(given, index), node.values[index], scope)
+    inner = self:declare(inner, name, at(given, index))
   end
   return inner
 end
@@ -214,7 +207,7 @@ statements["assign"] = function(self, node, scope)
     local variable = target.kind == "name" and self.variable(scope, target.name)
     if variable then
       variable.value = self:updated(variable.region, variable.value, self:bound(at(given, index), target.name))
-      variable.source, variable.load = nil, nil
+      variable.load = nil
     else
       local key = target.name or self:value(target.key, scope)
       self:store(target.name and self.globals or self:value(target.object, scope), key,
@@ -245,7 +238,7 @@ function Evaluation:leaves_out(fn, arguments, call, matters)
       argument.extra, argument.has_any_key = argument.extra or {}, true
     end
   end
-  self:not_followed(is_recursive and "it calls itself" or "the source is too long", arguments, call, matters, fn)
+  self:not_followed(is_recursive and "it calls itself" or "the source is too long", arguments, call, matters)
   return true
 end
 
@@ -261,8 +254,7 @@ function Evaluation:run_function(fn, arguments, call)
   self.exits, self.skim_depth, self.active[fn.node] = {}, depth and depth - 1, (self.active[fn.node] or 0) + 1
   for index, name in ipairs(fn.node.parameters) do
     scope = name == "..." and { parent = scope, name = name, value = { is_open = arguments.is_open,
-      unpack(arguments, index) } } or self:declare(scope, name, at(arguments, index), self.argument(call, index),
-        call.scope)
+      unpack(arguments, index) } } or self:declare(scope, name, at(arguments, index))
   end
   self:block(fn.node.body, scope)
   self:leave("return", {})

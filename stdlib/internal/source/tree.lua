@@ -6,7 +6,6 @@ local TAGS = native.internal("source/tokens").TAGS
 ---@class source.File
 ---@field name string
 ---@field text string
----@field assigned table<string, true?>  the names of the variables that a statement assigns
 
 --- Its other fields depend on `kind`. An expression also has `file`, and its bytes from `at` to `last`.
 ---@alias source.Node table<string, any>
@@ -158,9 +157,6 @@ local statements = {}
 function Reader:call_or_assignment()
   local targets = self:list(self.suffixed)
   if not self:skip("=") then return { kind = "call", call = targets[1] } end
-  for _, target in ipairs(targets) do
-    if target.kind == "name" then self.file.assigned[target.name] = true end
-  end
   return { kind = "assign", targets = targets, values = self:list(self.expression) }
 end
 
@@ -253,7 +249,7 @@ function tree.of(text, name)
   -- The reader relies on valid syntax.
   local is_valid, problem = native.load(text, "@" .. name)
   if not is_valid then return nil, problem end
-  local reader = setmetatable({ file = { name = name, text = text, assigned = {} },
+  local reader = setmetatable({ file = { name = name, text = text },
     next_token = native.source_lexer(text) }, Reader)
   reader:advance()
   return reader:spanning(1, { kind = "function", parameters = { "..." }, body = reader:block() })

@@ -1,29 +1,26 @@
 -- What the source shows of a value that only a run has. It is a boolean, a number, a string, or a table with a `kind`:
 --
 --   nil        values.NIL, so that lists of values have no holes
---   unknown    any value; people see its `name`, or else the expression `node`
+--   unknown    any value
 --   choice     one of its elements
---   table      `fields`; `extra` has values whose keys are unknown; `line` is the text whose words they are
---   number     of a setting: `value`, `setting`
+--   table      `fields`; `extra` has values whose keys are unknown; `setting`: it is one
 --   function   of the source: `node`, `scope`
 --   native     a function, module or value of Lua or opshost: `name`, and `run` if it has no entry in `natives`
 --
--- A string has its unknown parts as \1NAME\2, and the settings that it comes from as \3NAME\4.
+-- A string has its unknown parts as \1.
 local native = ...
 
 local text = native.internal("front/text")
-local tree = native.internal("source/tree")
 
 ---@alias source.Value any
 
 local NIL = { kind = "nil" }
 local values = { NIL = NIL }
 
-local MOST_ALTERNATIVES, MOST_COMBINATIONS, LONGEST_SOURCE = 16, 8, 40
+local MOST_ALTERNATIVES, MOST_COMBINATIONS = 16, 8
 
----@param name string?
 ---@return source.Value
-function values.unknown(name) return { kind = "unknown", name = name } end
+function values.unknown() return { kind = "unknown" } end
 
 ---@param value source.Value
 ---@return string
@@ -38,7 +35,7 @@ function values.alternatives(value) return values.kind(value) == "choice" and va
 ---@return source.Value
 function values.of(constant)
   if constant == nil then return NIL end
-  if type(constant) == "string" then return (constant:gsub("[\1-\4]", native.printable)) end
+  if type(constant) == "string" then return (constant:gsub("\1", native.printable)) end
   if type(constant) == "number" or type(constant) == "boolean" then return constant end
   return values.unknown()
 end
@@ -91,7 +88,7 @@ function values.combine(list, fn)
   local function choose(index)
     if index > #list then return table.insert(results, (fn(unpack(chosen)))) end
     local is_dropped = count > MOST_COMBINATIONS and values.kind(list[index]) == "choice"
-    for _, one in ipairs(is_dropped and { values.unknown(list[index].name) } or values.alternatives(list[index])) do
+    for _, one in ipairs(is_dropped and { values.unknown() } or values.alternatives(list[index])) do
       chosen[index] = one
       choose(index + 1)
     end
@@ -117,9 +114,8 @@ end
 ---@param value source.Value
 ---@return any
 function values.constant(value)
-  if type(value) == "table" and value.kind == "number" then return value.value end
   if type(value) == "table" or type(value) == "string" and value:find("\1", 1, true) then return nil end
-  return type(value) == "string" and value:find("\3", 1, true) and value:gsub("\3.-\4", "") or value
+  return value
 end
 
 --- The value without the alternatives nil and false, on which an operation would fail.
@@ -127,43 +123,18 @@ end
 ---@return source.Value
 function values.operand(value)
   if values.kind(value) ~= "choice" then return value end
-  return values.named(values.map(value, function(one) return one ~= NIL and one or nil end), value.name)
+  return values.map(value, function(one) return one ~= NIL and one or nil end)
 end
 
 --- The value as a part of a string.
 ---@param value source.Value
 ---@return string
-function values.text(value)
-  if type(value) ~= "table" then return tostring(value) end
-  if value.kind == "number" then return "\3" .. value.setting .. "\4" .. value.value end
-  local source = value.kind == "unknown" and value.node and tree.source(value.node)
-  return "\1" .. (value.name or source and #source <= LONGEST_SOURCE and source or "...") .. "\2"
-end
+function values.text(value) return type(value) == "table" and "\1" or tostring(value) end
 
---- A string for people: "stop <container.name>".
----@param marked string
----@return string
-function values.shown(marked) return (marked:gsub("\3.-\4", ""):gsub("\1(.-)\2", "<%1>")) end
-
---- A string as a pattern: "stop *".
----@param marked string
----@return string
-function values.pattern(marked) return (marked:gsub("\3.-\4", ""):gsub("\1.-\2", "*"):gsub("%*+", "*")) end
-
---- Gives a name to a value that is not known.
+--- The value as a pattern: "stop *".
 ---@param value source.Value
----@param name string?
----@param replaces boolean?  also if it has a name
----@return source.Value
-function values.named(value, name, replaces)
-  local kind = values.kind(value)
-  if not name or kind ~= "unknown" and kind ~= "choice" or value.parameter or value.name and not replaces then
-    return value
-  end
-  local copy = { kind = kind, name = name }
-  for index, one in ipairs(value) do copy[index] = values.named(one, name, replaces) end
-  return copy
-end
+---@return string
+function values.pattern(value) return (values.text(value):gsub("[\1*]+", "*")) end
 
 --- Whether two values are equal; nil: only a run knows. One table here may stand for several of a run.
 ---@param left source.Value
@@ -205,7 +176,7 @@ function values.index(object, key)
     for _, field in ipairs(values.keys(object)) do candidates[#candidates + 1] = object.fields[field] end
   end
   if constant == nil or object.extra and (object.has_any_key or type(constant) == "number") then
-    for _, extra in ipairs(object.extra or {}) do candidates[#candidates + 1] = extra.value end
+    for _, extra in ipairs(object.extra or {}) do candidates[#candidates + 1] = extra end
     -- Skimming notes only that a table gets values, and a later pass of a loop may fill an empty one.
     local is_unknown = object.extra and not object.extra[1]
       or not object.extra and not next(object.fields) and not object.setting
@@ -241,8 +212,7 @@ end
 ---@return source.Value
 function values.element(list)
   local element = values.operand(values.index(list, values.unknown()))
-  -- The variable that gets it names it.
-  return (element == NIL or values.kind(element) == "unknown") and values.unknown() or element
+  return element == NIL and values.unknown() or element
 end
 
 return values

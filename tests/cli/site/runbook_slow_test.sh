@@ -6,7 +6,7 @@ source "$OPSHOST_SOURCE/tests/support/cli.sh"
 source "$OPSHOST_SOURCE/tests/cli/site/helpers.sh"
 
 lacks() { same "it does not print: $1" "" "$(grep -F -- "$1" "$TMPDIR/stdout")"; }
-follows() { holds "the steps of $1" python3 -B "$OPSHOST_SOURCE/tests/cli/site/runbook_order.py" "$TMPDIR/stdout" "$@"; }
+follows() { holds "the steps of $1" python3 -B "$OPSHOST_SOURCE/tests/cli/site/runbook_names.py" "$TMPDIR/stdout" "$@"; }
 
 for recording in "$OPSHOST_SOURCE"/examples/libraries/*/*.rec; do
   scripts=${recording%/*}/scripts
@@ -51,18 +51,13 @@ exits 0 "the real run"
 run scripts --json runbook p.lua
 follows p.rec
 run scripts runbook p.lua
-for line in "section 3.5:" "deviation: One at a time." "run: echo b" "run: echo 'our reload'" 'site.lua: `before` of "stop a"' \
-  'ensure file("made", "")' "step: later <word>" 'if os.getenv "MORE"' "NOT SHOWN: the steps of require("; do
+for line in "3.5  (" "deviation: One at a time." "step: stop b  (section 3.5; " 'hooks for "stop a"' "ready step: file made" \
+  "step: later *" "state: drained" "step: called" "not listed: the steps of a call"; do
   printed "$line"
 done
-lacks never
-lacks hunter2
-lacks "echo reload"
-same "the lines of a task" $'cd /var/cache\n     rm -rf *' "$(grep -A 1 'cd /var/cache' "$TMPDIR/stdout" | sed 's/^    //')"
+for word in never hunter2 echo getenv; do lacks $word; done
 run scripts --markdown steps p.lua
 printed 'manual task: \<b\>sign\</b\>'
-printed 'Sign \*it\*.'
-printed '- rm -rf \*'
 
 echo "== a long helper that has the context under another name"
 procedure 'local c = ctx
@@ -76,74 +71,48 @@ procedure 'local c = ctx
   all()'
 site ''
 run scripts runbook p.lua
-printed "run: echo last"
+printed "step: the last one"
 
-echo "== steps that repeat are written once"
+echo "== each name appears once"
 procedure 'local function restart(name)
     ctx:step("stop " .. name, function() machine.run { "stop", name } end)
     ctx:step("start " .. name, function() machine.run { "start", name } end)
   end
-  ctx:group("first", function() restart "a" end)
-  ctx:group("again", function() restart "a" end)
-  ctx:group("other", function() restart "b" end)'
+  ctx:section("1", function() restart "a" end)
+  ctx:section("2", function() ctx:group("again", function() restart "a" end) end)
+  ctx:guard("it is safe", print, function() restart "b" end)'
 run scripts runbook p.lua
-printed "[3] the same as [1] to [2]"
-same "each command" "stop a,start a,stop b,start b" "$(grep -oP 'run: \K\w+ \w' "$TMPDIR/stdout" | paste -sd ,)"
+printed "step: stop a  (sections 1, 2; "
+lacks "it is safe"
+same "the names" "stop a,start a,stop b,start b" "$(grep -oP 'step: \K\w+ \w' "$TMPDIR/stdout" | paste -sd ,)"
 
 echo "== Ark's recoveries"
 run scripts runbook ark.recover
 printed "procedure: ark.recovery.broker"
-lacks "docker cp"
 for name in control_database business_database; do
   run scripts runbook "ark.recovery.$name"
-  lacks "NOT SHOWN: the steps"
-  printed "ark.recovery.slave_parallel_workers; "
+  lacks "not listed:"
+  printed "ark.recovery.slave_parallel_workers = "
 done
 
-echo "== commands with placeholders, and names that sound like secrets"
-run scripts runbook ark.deployment.install
-printed "run: docker network create -d macvlan --subnet=<"
-printed "setting ark.deployment.network_test"
-lacks '***'
+echo "== two hosts never share the name of a variable"
 run scripts runbook hotdb.upgrade.pair
-printed "question: <item.file>: <item.key> on <"
-lacks "<the setting commands.online_start>"
+printed "server.xml of * has the role "
+lacks ".name>"
 
+echo "== secrets"
 site "settings = { ark = { deployment = { network_test = [[tool --password 'Hunter2aa1' IMAGE]] } } }"
 run scripts --scripts . runbook ark.deployment.install
-printed "run: tool --password"
-lacks Hunter2
-cat >literals.lua <<'LUA'
-local machine, procedure = require "local", require "ops.procedure"
-return procedure.define { summary = "x", uses = { ["local"] = "change" },
-  params = { password_option = procedure.param.string { doc = "x" } },
-  run = function(ctx, p)
-    ctx:step("send", { run = function()
-      machine.run { "mysql", "-e", "CREATE USER app IDENTIFIED BY 'Hunter2ab5'" }
-      machine.run { "one", "--" .. p.password_option .. "=Hunter2aa1" }
-      machine.run { "two", p.password_option, "Hunter2aa5" }
-    end })
-  end }
-LUA
-run scripts runbook literals.lua
-printed "CREATE USER app"
+printed 'ark.deployment.network_test = "tool --password'
 lacks Hunter2
 
 echo "== a site's settings and copies"
 site 'settings = { ark = { commands = { database_stop = { "ourstop", "--password=hunter2-Secret" } } } }'
 run scripts export . ark.maintenance.stop
 run scripts --scripts . runbook ark.maintenance.stop
-printed "run: ourstop"
-printed "setting ark.commands.database_stop"
+printed 'ark.commands.database_stop = { "ourstop"'
 printed "replaces ark.maintenance.stop"
 lacks hunter2
-run scripts runbook hotdb.upgrade.config_db
-holds "a command that the library builds, with its settings" grep -qE \
-  'run: mysqldump --single-transaction .*hotdb.commands.dump, .*hotdb.commands.dump_options' "$TMPDIR/stdout"
-site 'settings = { hotdb = { commands = { dump = { "ourdump", "-h", "HOST", "DATABASE" } } } }'
-run scripts --scripts . runbook hotdb.upgrade.config_db
-printed "ourdump -h"
-lacks "run: mysqldump"
 run scripts runbook marks.lua
 said "marks.lua is no procedure"
 finish

@@ -1,4 +1,4 @@
--- What the methods of `ctx` and the ready steps add to a runbook, by their names in source/values.lua.
+-- The steps that the methods of `ctx` and the ready steps make, by their names in source/values.lua.
 local native = ...
 
 local Evaluation = native.internal("source/evaluation")
@@ -6,6 +6,7 @@ local lua = native.internal("source/natives")
 local modules = native.internal("site/steps/modules")
 local names = native.internal("names")
 local text = native.internal("front/text")
+local tree = native.internal("source/tree")
 local values = native.internal("source/values")
 
 local NIL, at, index, unknown = values.NIL, Evaluation.at, values.index, values.unknown
@@ -21,12 +22,8 @@ local methods = {}
 local function native_value(name, run) return { kind = "native", name = name, run = run } end
 
 ---@param value source.Value
----@return string
-local function shown(value)
-  return table.concat(text.map(values.alternatives(values.operand(value)), function(one)
-    return values.shown(values.text(one))
-  end), " or ")
-end
+---@return string[]
+local function patterns_of(value) return text.map(values.alternatives(values.operand(value)), values.pattern) end
 
 --- A field of options that may be missing, or may be a function alone.
 ---@param options source.Value
@@ -59,7 +56,7 @@ local function declared_keys(keys, options)
   local is_known = values.kind(listed) == "table" and not listed.extra
   for _, key in ipairs(keys) do
     local declared = text.map(is_known and listed.fields or {}, function(one)
-      local pattern = values.pattern(values.text(one))
+      local pattern = values.pattern(one)
       return names.matches(key, pattern) and pattern
     end)
     text.append(found, declared[1] and declared or { key })
@@ -74,49 +71,24 @@ end
 ---@param options source.Value
 ---@param call source.Call
 ---@param keys string[]?  default: its names and its option `key`
----@param complete fun(step: site.Step)?
-local function add_step(self, kind, name, options, call, keys, complete)
+---@return site.Step
+local function add_step(self, kind, name, options, call, keys)
   for _, field in ipairs { "done", "verify" } do self:skim_function(option(options, field), call) end
-  local about = { keys = keys or {} }
-  for _, one in ipairs(keys and {} or values.alternatives(values.operand(values.any_of { name, option(options,
-    "key") }))) do
-    table.insert(about.keys, values.pattern(values.text(one)))
+  local step = self:add(kind, name, call)
+  step.keys = text.unique(declared_keys(keys or patterns_of(values.any_of { name, option(options, "key") }), options))
+  if kind ~= "step" and kind ~= "handler" then return step end
+  local run, undo = option(options, "run"), option(options, "undo")
+  if values.kind(run) == "function" and not run.node.body[1] and values.truth(undo) == false then
+    step.kind = "check"
   end
-  about.keys = declared_keys(about.keys, options)
-  local hooks = self:hooks_for(about.keys)
-  self:hooked(hooks, call, function()
-    local step, undo = self:add(kind, name, call), option(options, "undo")
-    step.keys = text.unique(about.keys)
-    step.rollback_needs_value = text.find(values.alternatives(option(options, "rollback_needs_value")), true)
-    if complete then return complete(step) end
-    local run = option(options, "run")
-    if values.kind(run) == "function" and not run.node.body[1] and values.truth(undo) == false then
-      step.kind = "check"
-    end
-    step.has_undo = values.truth(undo) ~= false
-    step.undo_takes_value = text.any(values.only(undo, "function"), function(fn)
-      return (fn.node.parameters[1] or "_") ~= "_"
-    end)
-    for _, part in ipairs { { "run", run }, { "undo", undo } } do
-      step[part[1]] = self:commands_of(part[2], call, part[1] == "undo")
-      for _, hook in ipairs(text.map(hooks, function(one) return one.hooks[part[1]] and one end)) do
-        local own = self:commands_of(hook.hooks[part[1]], call, true, { native_value "Context", is_open = true }) or {}
-        step[part[1]] = hook.is_certain and own or text.append(step[part[1]] or {}, own)
-        step.text = text.join(" ", step.text, ('site.lua replaces its `%s`%s.'):format(part[1],
-          hook.is_certain and "" or (' by the last commands, if the name matches "%s"'):format(hook.key)))
-      end
-    end
-    if kind == "handler" and not step.undo and option(options, "repeatable") ~= false then step.undo = step.run end
+  step.has_undo = values.truth(undo) ~= false
+  step.rollback_needs_value = text.find(values.alternatives(option(options, "rollback_needs_value")), true)
+  step.undo_takes_value = text.any(values.only(undo, "function"), function(fn)
+    return (fn.node.parameters[1] or "_") ~= "_"
   end)
-end
-
---- Inside a step, only what a person does is a command.
----@param self site.StepReader
----@param line string
----@param call source.Call
-local function add_command(self, line, call)
-  if self.skim_depth then return end
-  table.insert(self.commands, native.internal("site/steps/commands").new(line, call.node, self.context))
+  self:skim_function(run, call)
+  self:skim_function(undo, call)
+  return step
 end
 
 methods["Context.step"] = function(self, arguments, call)
@@ -127,54 +99,29 @@ methods["Context.batches"] = methods["Context.step"]
 
 methods["Context.wait"] = function(self, arguments, call)
   self:skim_function(at(arguments, 3), call)
-  add_step(self, "check", at(arguments, 2), at(arguments, 4), call, nil, function() end)
+  add_step(self, "check", at(arguments, 2), at(arguments, 4), call)
 end
 
 methods["Context.handler"] = function(self, arguments, call)
   body(self, arguments, call)
-  self:within({ label = "if the steps before it have changed something", is_uncertain = true }, add_step, self,
-    "handler",
-    at(arguments, 2), at(arguments, 3), call)
+  self:within({ is_uncertain = true }, add_step, self, "handler", at(arguments, 2), at(arguments, 3), call)
 end
 
 methods["Context.manual"] = function(self, arguments, call)
-  local options = at(arguments, 3)
-  local hook = values.constant(option(options, "hook"))
-  local replacement = hook and self.wants_commands and option(option(modules.load(self, "site") or NIL, "hooks"), hook)
-  local is_replaced = replacement and values.truth(replacement) ~= false
-  if self.commands and is_replaced then return self:apply(replacement, self.UNKNOWN, { node = call.node }) end
-  if self.commands then return add_command(self, "by hand: " .. shown(option(options, "text")), call) end
-  add_step(self, "manual task", at(arguments, 2), options, call, nil, function(step)
-    local undo = option(options, "undo")
-    step.text = text.join(" ", shown(option(options, "text")),
-      hook and (is_replaced and "site.lua does this, in its hook %s." or "(hook %s)"):format(hook))
-    step.run = is_replaced and self:commands_of(replacement, call, false, { option(options, "args") }) or nil
-    step.undo = values.truth(undo) ~= false and { { text = "by hand: " .. shown(undo), settings = {} } } or nil
-  end)
+  add_step(self, "manual task", at(arguments, 2), at(arguments, 3), call)
 end
 
 methods["Context.during"] = function(self, arguments, call)
-  local function add(part)
-    local fn = option(at(arguments, 3), part)
-    if part == "verify" and values.truth(fn) == false then return end
-    local step = self:add(part == "verify" and "check" or "step", values.map(at(arguments, 2), function(name)
-      return ("%s (%s)"):format(values.text(name), part)
-    end), call)
-    step.run = part ~= "verify" and self:commands_of(fn, call, part == "leave") or nil
-    step.is_of_block = true
-  end
-  local verifies_last = option(at(arguments, 3), "verify_after_leave") == true
-  add "enter"
-  local results = self:group({ label = "during " .. shown(at(arguments, 2)) }, body, self, arguments, call)
-  add(verifies_last and "leave" or "verify")
-  add(verifies_last and "verify" or "leave")
+  self:add("state", at(arguments, 2), call)
+  self:skim_function(option(at(arguments, 3), "enter"), call)
+  local results = body(self, arguments, call)
+  self:skim_function(option(at(arguments, 3), "leave"), call)
   return results
 end
 
 methods["Context.cleanup"] = function(self, arguments, call)
-  local count, step = #self.steps, self:add("clean-up", at(arguments, 2), call)
-  step.run = self:commands_of(at(arguments, 3), call, true)
-  if #self.steps > count then table.insert(self.cleanups, table.remove(self.steps)) end
+  self:add("clean-up", at(arguments, 2), call)
+  self:skim_function(at(arguments, 3), call)
 end
 
 methods["Context.require"] = function(self, arguments, call)
@@ -187,7 +134,7 @@ for _, method in ipairs { "confirm", "choose", "input" } do
 end
 
 methods["Context.point_of_no_return"] = function(self, arguments, call)
-  self:add("point of no return", at(arguments, 2), call).text = shown(at(arguments, 3))
+  self:add("point of no return", at(arguments, 2), call)
 end
 
 methods["Context.offer_rollback_if"] = function() end
@@ -202,49 +149,38 @@ end
 
 methods["Context.try"] = function(self, arguments, call) return lua.caught(self, at(arguments, 3), {}, call) end
 
-methods["Context.guard"] = function(self, arguments, call)
-  return (self:within({ label = "guard: " .. shown(at(arguments, 2)) }, body, self, arguments, call, 4))
-end
+methods["Context.guard"] = function(self, arguments, call) return body(self, arguments, call, 4) end
 
-methods["Context.group"] = function(self, arguments, call)
-  return self:group({ label = "group " .. shown(at(arguments, 2)) }, body, self, arguments, call, 3)
-end
+methods["Context.group"] = function(self, arguments, call) return body(self, arguments, call, 3) end
 
 methods["Context.section"] = function(self, arguments, call)
-  local id, deviation = at(arguments, 2), arguments[4] and option(arguments[3], "deviation") or NIL
-  local keys = text.map(values.alternatives(id), function(one) return "section "
-    .. values.pattern(values.text(one)) end)
-  text.append(self.sections, keys)
-  local context = { section = shown(id), label = "section " .. shown(id),
-    deviation = values.truth(deviation) ~= false and shown(deviation) or nil }
-  return (self:within(context, self.hooked, self, self:hooks_for(keys, "section"), call, function()
-    local count, results = #self.steps, body(self, arguments, call)
-    if #self.steps == count and context.deviation then self:add("note", "no steps", call) end
-    return results
-  end))
+  local ids, options = patterns_of(at(arguments, 2)), arguments[4] and arguments[3] or NIL
+  local function described(name)
+    local value = option(options, name)
+    return values.truth(value) ~= false and table.concat(patterns_of(value), " or ") or nil
+  end
+  for _, id in ipairs(ids) do
+    table.insert(self.sections, "section " .. id)
+    if not self.skim_depth then
+      table.insert(self.manual_sections,
+        { id = id, deviation = described "deviation", position = tree.position(call.node) })
+    end
+  end
+  return (self:within({ section = table.concat(ids, " or ") }, body, self, arguments, call))
 end
 
 ---@param first integer  the position of the list among the arguments
----@param manner fun(options: source.Value): string
 ---@return site.Method
-local function loop_method(first, manner)
+local function loop_method(first)
   return function(self, arguments, call)
     local list, fn = at(arguments, first), at(arguments, #arguments)
     if Evaluation.length(list) == 0 and list.region >= self.context.loop then return nil end
-    self:loop(lua.label_of(call, first, fn) .. manner(arguments[first + 2] and arguments[first + 1] or NIL), function()
-      self:group({}, self.apply, self, fn, { values.element(list), unknown() }, { node = call.node })
-    end)
+    self:loop(function() self:apply(fn, { values.element(list), unknown() }, { node = call.node }) end)
   end
 end
 
----@param options source.Value
----@return string
-local function in_parallel(options)
-  return values.constant(option(options, "parallel")) == 1 and "" or ", in parallel"
-end
-
-methods["Context.each"], methods["ops.each"] = loop_method(2, in_parallel), loop_method(1, in_parallel)
-methods["Context.rolling"] = loop_method(2, function() return ", in batches" end)
+methods["Context.each"], methods["Context.rolling"] = loop_method(2), loop_method(2)
+methods["ops.each"] = loop_method(1)
 
 --- The procedures that a computed name may mean.
 ---@param pattern string
@@ -260,25 +196,23 @@ end
 --- Follows a procedure if the source names just one. Others are only named, because each has a runbook of its own.
 methods["Context.call"] = function(self, arguments, call)
   local called = {}
-  for _, name in ipairs(self.skim_depth and {} or values.alternatives(values.operand(at(arguments, 2)))) do
-    local found = procedures_like(values.pattern(values.text(name)))
-    text.append(called, found[1] and found or { shown(name) })
+  for _, name in ipairs(self.skim_depth and {} or patterns_of(at(arguments, 2))) do
+    local found = procedures_like(name)
+    text.append(called, found[1] and found or { name })
   end
   local function add_call(name)
-    local definition = not name:find("<", 1, true) and modules.load(self, name) or NIL
+    local definition = not name:find("*", 1, true) and modules.load(self, name) or NIL
     local run = option(definition, "run")
     if values.kind(run) ~= "function" then
       self:add("gap", "the steps of the procedure " .. name, call)
     elseif called[2] or self.procedures[name] then
-      local summary = values.constant(option(definition, "summary"))
-      local source = values.constant(option(definition, "source"))
-      self:add("procedure", name, call).text = text.join(" ", summary, source and "(" .. source .. ")")
+      self:add("procedure", name, call)
     else
       return self:procedure(name, definition, arguments[3] or self:new_table(), call)
     end
   end
   if not called[2] then return called[1] and add_call(called[1]) end
-  self:within({ label = "one of these procedures", is_uncertain = true }, function()
+  self:within({ is_uncertain = true }, function()
     for _, name in ipairs(called) do add_call(name) end
   end)
 end
@@ -289,8 +223,7 @@ end
 ---@param subject source.Value?
 ---@param arguments source.Values
 ---@param call source.Call
----@param first integer  the first argument that says what it does
-local function add_ready(self, kind, subject, arguments, call, first)
+local function add_ready(self, kind, subject, arguments, call)
   local last = at(arguments, #arguments)
   local given = values.kind(last) == "table" and index(last, "name") or NIL
   local default = subject ~= nil and kind .. " " .. values.text(subject) or kind
@@ -300,13 +233,7 @@ local function add_ready(self, kind, subject, arguments, call, first)
     local pattern = values.pattern(values.text(one) .. (one == default and "*" or ""))
     text.append(keys, one == default and { pattern, values.pattern(kind) } or { pattern })
   end
-  add_step(self, "ready step", name, NIL, call, keys, function(step)
-    step.has_undo = kind ~= "rebooted"
-    if not self.wants_commands then return end
-    local commands = native.internal("site/steps/commands")
-    step.run = { commands.new(commands.call_text("ensure " .. kind, arguments, call, first), call.node, nil) }
-    step.undo = step.has_undo and { { text = "built in", settings = {} } } or nil
-  end)
+  add_step(self, "ready step", name, NIL, call, keys).has_undo = kind ~= "rebooted"
 end
 
 --- The argument that names the subject of a ready step, after the target.
@@ -316,24 +243,20 @@ local SUBJECTS = { file = 1, copy = 2, tree = 2, template = 2, directory = 1, li
 
 for kind, position in pairs(SUBJECTS) do
   methods["Ensure." .. kind] = function(self, arguments, call)
-    add_ready(self, kind, position and at(arguments, position + 1) or nil, arguments, call, 2)
+    add_ready(self, kind, position and at(arguments, position + 1) or nil, arguments, call)
   end
 end
 
 for _, kind in ipairs { "container", "manifests" } do
   methods["ops.ensure." .. kind] = function(self, arguments, call)
-    add_ready(self, kind, at(arguments, 3), arguments, call, 3)
+    add_ready(self, kind, at(arguments, 3), arguments, call)
   end
 end
 
 methods["Ensure.stopped"] = function(self, arguments, call)
   local service, given = values.text(at(arguments, 2)), arguments[4] and option(arguments[3], "name") or NIL
-  local function sends(verb)
-    return native_value(verb, function() add_command(self, verb .. " the service " .. service, call) end)
-  end
-  local state = self:new_table { enter = sends "stop", leave = sends "start", verify = true, verify_after_leave = true }
-  local name = given ~= NIL and given or service .. " stopped" .. values.text(unknown(" on target"))
-  return methods["Context.during"](self, { NIL, name, state, at(arguments, #arguments) }, call)
+  local name = given ~= NIL and given or service .. " stopped" .. values.text(unknown())
+  return methods["Context.during"](self, { NIL, name, NIL, at(arguments, #arguments) }, call)
 end
 
 methods["ops.ensure.on"] = function() return { native_value "Ensure" } end
@@ -343,7 +266,7 @@ methods["ops.ensure.define"] = function(_, definition)
     local kind = values.text(index(at(definition, 1), "kind"))
     local given = { is_open = arguments.is_open, unpack(arguments) }
     given[5] = given[5] or NIL
-    add_ready(self, kind, at(arguments, 3), given, call, 3)
+    add_ready(self, kind, at(arguments, 3), given, call)
   end) }
 end
 
