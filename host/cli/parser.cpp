@@ -1,7 +1,9 @@
 #include <CLI/CLI.hpp>
 #include <algorithm>
 #include <memory>
+#include <optional>
 #include <span>
+#include <utility>
 
 #include "host/cli/command.hpp"
 #include "host/cli/session.hpp"
@@ -264,6 +266,35 @@ Command triage_through(const Command& run, Command triage) {
   return triage;
 }
 
+/// The words for `plan`, if `scripts runbook NAME` has any that `scripts` does not take: parameters, or a site.
+std::optional<std::vector<const char*>> runbook_as_plan(const Command& scripts, std::span<const char* const> words) {
+  const auto action = first_script_argument(scripts, words);
+  if (action == words.size() || std::string_view(words[action]) != "runbook") return std::nullopt;
+  std::vector<const char*> for_plan{"--runbook"};
+  std::size_t arguments = 0;
+  bool has_foreign_option = false;
+  bool is_value = false;
+  for (std::size_t i = 0; i < words.size(); ++i) {
+    if (i == action) continue;
+    for_plan.push_back(words[i]);
+    const std::string word = words[i];
+    if (std::exchange(is_value, false)) continue;
+    if (!word.starts_with('-')) {
+      ++arguments;
+      continue;
+    }
+    const auto name = word.substr(0, word.find('='));
+    const auto own = std::ranges::find(scripts.options, name, &Option::name);
+    if (own == scripts.options.end()) {
+      has_foreign_option = has_foreign_option || (word != "--help" && word != "-h" && word != "--");
+    } else {
+      is_value = !own->value_name.empty() && name == word;
+    }
+  }
+  if (arguments == 0 || !has_foreign_option) return std::nullopt;
+  return for_plan;
+}
+
 int run_words(const std::vector<Command>& commands, int argc, const char* const* argv) {
   const std::span words(argv, static_cast<std::size_t>(argc));
   if (words.size() < 2) {
@@ -285,6 +316,8 @@ int run_words(const std::vector<Command>& commands, int argc, const char* const*
                        {});
   }
   try {
+    if (const auto for_plan = name == "scripts" ? runbook_as_plan(*command, words.subspan(2)) : std::nullopt)
+      return parse_and_run(*find(commands, "plan"), *for_plan);
     const int exit_code = name == "triage"
                               ? parse_and_run(triage_through(*find(commands, "run"), *command), words.subspan(2))
                               : parse_and_run(*command, words.subspan(2));

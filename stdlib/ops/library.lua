@@ -30,6 +30,7 @@ module.record("LibraryDefinition", "A library", {
   { "settings", "any", "name -> a kind of `procedure.param`, or a table of them; site.lua changes them" },
   { "settings_files", "any", 'instead, for lists and maps of records: "NAME" or "NAME.PART" -> a module that returns'
     .. " the defaults" },
+  { "section_titles", "table<string, string>", "the id of a `ctx:section` -> its title in runbooks" },
   { "settings_warnings", "string", "a module whose function warnings(name, defaults) returns a list of texts about"
     .. " settings that a site has changed; `opshost check`, plans and runs print them" },
   { "settings_errors", "string", "a module whose function errors(name, defaults) returns a list of texts about changed"

@@ -502,6 +502,7 @@ module.record("GroupOptions", "How a group runs", {
   { "on_error", '"stop"|"collect"', "reaction to the first error of a fiber", default = "stop" },
 })
 module.record("SectionOptions", "A section of a manual", {
+  { "title", "string", "its heading in a runbook; default: from `section_titles` of the procedure's library" },
   { "deviation", "string", "how and why its steps differ from the manual" },
 })
 module.record("EachOptions", "How a fan-out runs", {
@@ -616,7 +617,7 @@ method { "group",
   run = group.group }
 method { "section",
   params = { { "id", "string", 'its number in the manual or runbook, such as "3.5"' },
-    { "options", "SectionOptions|function", "a deviation from the manual; without one, the body" },
+    { "options", "SectionOptions|function", "its title and a deviation; without these, the body" },
     { "body", "function?", "the steps of the section" } },
   returns = "any", returns_doc = "the results of body", waits = true,
   doc = "Mark steps as a section of a manual. Their paths stay the same",
@@ -624,7 +625,9 @@ method { "section",
     if (type(options) == "function") == (body ~= nil) then
       frames.fail("usage.argument", "Context:section takes one function, as its last argument")
     end
-    return hooked.section(id, body or options)
+    if not native.is_plan() then return hooked.section(id, body or options) end
+    return native.internal("engine/plans/planned").in_section(id, body and options or {}, hooked.section, id,
+      body or options)
   end }
 method { "each",
   params = { { "list", "any[]", "the items; their names must be the same in a resume" },

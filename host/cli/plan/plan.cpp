@@ -34,6 +34,7 @@ struct PlanOptions {
   std::optional<bool> page;         ///< --page or --details; nullopt: the page on a terminal
   std::optional<std::string> file;  ///< --save FILE
   bool markdown = false;            ///< --markdown
+  bool runbook = false;             ///< --runbook
   bool rollback = false;            ///< --rollback
   bool resume = false;              ///< --resume
 };
@@ -53,6 +54,10 @@ std::vector<Option> plan_options(PlanOptions& options) {
                     .value_name = "",
                     .doc = "write the page as Markdown, for a change ticket",
                     .set = [&options](const std::string&) { options.page = options.markdown = true; }},
+                   {.name = "--runbook",
+                    .value_name = "",
+                    .doc = "the page by sections of the manual, with all commands, checks and undos",
+                    .set = [&options](const std::string&) { options.page = options.runbook = true; }},
                    {.name = "--save",
                     .value_name = "FILE",
                     .doc = "save the plan for `--as-planned FILE` of run or resume",
@@ -129,9 +134,11 @@ class PlanView {
   [[nodiscard]] std::string text(bool failed) const {
     if (!options_.page.value_or(is_terminal(STDOUT_FILENO))) return plan_.text();
     try {
-      return front_end_text(
-          runtime_, "plan/show",
-          {ValueMap{{"markdown", options_.markdown}, {"failed", failed}, {"is_rollback", options_.rollback}}});
+      return front_end_text(runtime_, "plan/show",
+                            {ValueMap{{"markdown", options_.markdown},
+                                      {"is_ticket", options_.runbook},
+                                      {"failed", failed},
+                                      {"is_rollback", options_.rollback}}});
     } catch (const Error& error) {
       // No Lua runs after an interruption or without memory. The list of calls needs none.
       if (!failed || (error.code() != "interrupted" && error.code() != "script.memory")) throw;

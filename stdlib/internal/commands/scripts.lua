@@ -254,10 +254,16 @@ function actions.settings(arguments, options)
   if options.json then native.write(json(values) .. "\n") else write_rows(rows) end
 end
 
+--- With parameters or a site, host/cli/parser.cpp passes the command to `plan --runbook` instead.
 ---@param arguments string[]
 ---@param options scripts.Options
 function actions.runbook(arguments, options)
   local procedure = arguments[1]
+  if procedure:find("%.json$") then
+    if options.json then error(native.new_error("usage.option", procedure .. " is JSON already; omit --json"), 0) end
+    native.write(native.internal("plan/review")(procedure, options.markdown))
+    return
+  end
   local path = (procedure:find("%.lua$") or procedure:find("/")) and native.absolute_path(procedure)
   local script = path and { text = machine.read_file(path) } or native.find_script(procedure)
   if not script then

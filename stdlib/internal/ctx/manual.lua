@@ -150,7 +150,7 @@ end
 ---@param options table
 local function plan(path, options)
   if is_done(path, options) then return end
-  native.internal("plan/notes").steps[path] = options.undo and { has_manual_undo = true }
+  native.internal("plan/notes").steps[path] = options.undo and { has_manual_undo = true, manual_undo = options.undo }
   question.plan(task(path, options.text, options.answer))
 end
 

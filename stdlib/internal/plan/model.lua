@@ -10,7 +10,8 @@ local unknown_labels = native.internal("plan/unknown_labels")
 
 ---@class plan.Line
 ---@field mark string  + creates, ~ modifies, - removes, > acts, ! needs a person, * is a note, ? is not known,
----  = is a point of no return, # a precondition or a wait, [ and ] enclose the changes of a guard
+---  = is a point of no return, # a precondition or a wait, [ and ] enclose the changes of a guard, @ names a
+---  section of the manual
 ---@field label string
 ---@field detail string?
 ---@field below string[]  each begins with "+", "-" or "=" (a diff), "|" (a script), "<" (an input) or " "
@@ -35,6 +36,7 @@ local unknown_labels = native.internal("plan/unknown_labels")
 ---@field is_dropped boolean?  a guard without a change
 ---@field key string?  these two are set by sharing.lua
 ---@field slot string?
+---@field is_continuation boolean?  a heading for the lines after a section
 ---@field is_download boolean?
 ---@field is_private boolean?  `below` may quote a file
 ---@field only string?  in a pass: the items that have this line, unless all do
@@ -80,6 +82,7 @@ end
 ---@field unchanged plan.Line[]  steps that act only if an earlier change alters what they read
 ---@field remaining plan.Line[]  in a rollback: steps without an undo
 ---@field in_doubt plan.Line[]  undos that may have been applied
+---@field is_ticket boolean?  see ticket.lua
 ---@field has_shards boolean?  it is the rollback of a fleet
 ---@field assumed string[]  steps and facts whose values the plan assumes
 ---@field causes table<string, integer[]>  by step: the changes that may alter what it has read
@@ -128,6 +131,7 @@ end
 ---@param call plan.CallLines
 ---@return boolean
 function Builder:is_below_title(change, step, call)
+  if self.is_ticket then return not step.is_ready end
   if step.is_ready or not change.is_opaque then return false end
   -- The list of calls in a saved plan has a vendor's command only if that is one line.
   if call.has_lines and self.uses_setting[change.path] then return true end
@@ -288,13 +292,14 @@ end
 ---@param notes table  see notes.lua
 ---@param hosts table<string, table>
 ---@param is_kept boolean?  for a saved plan
+---@param is_ticket boolean?
 ---@return plan.Builder
-return function(plan, notes, hosts, is_kept)
+return function(plan, notes, hosts, is_kept, is_ticket)
   local self = setmetatable({ plan = plan, notes = notes, target_of = native.internal("plan/targets")(hosts),
     lines = {}, listed = {}, remaining = {}, in_doubt = {}, unchanged = {}, assumed = {}, causes = {}, cited = {},
     common_causes = {}, groups = {}, influence = native.internal("plan/influence")(), triggered = {}, guards = {},
     checks = {}, shown_errors = {}, failures = {}, failing = {}, uses_setting = {},
-    diffs = is_kept and {} or nil }, Builder)
+    diffs = is_kept and {} or nil, is_ticket = is_ticket }, Builder)
   for path, step in pairs(plan.steps) do
     for name, value in pairs(notes.steps[path] or {}) do step[name] = value end
     for depth, group in ipairs(step.groups) do self.groups[group] = text.append({}, step.groups, depth) end

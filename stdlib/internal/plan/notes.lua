@@ -23,6 +23,16 @@ local native = ...
 ---@field path string?
 ---@field name string?
 ---@field groups string[]?
+---@field section plan.ManualSection?  that begins or ends here
+---@field ending "complete"|"early"|nil
+
+---@class plan.ManualSection
+---@field id string
+---@field title string?
+---@field deviation string?
+---@field procedure string
+---@field groups string[]
+---@field outer plan.ManualSection?
 
 local notes = {
   ---@type table<integer, plan.EntryNote>  by the position of the entry
@@ -31,6 +41,7 @@ local notes = {
   --- restores_all (its undo also restores what its calls destroy), restores_part (its undo restores all but what
   --- `irreversible` names); in a rollback: is_undo, host, remains, doubt, is_refused, can_revert; of a manual task:
   --- has_manual_undo. Also needs_no_undo, and with a title is_of_site (its function is not built in).
+  --- For a ticket: undo_title, manual_undo.
   --- For ctx:describe: has_own_undo, keeps_context (the page shows the unchanged lines of its diff).
   ---@type table<string, table>
   steps = {},
@@ -40,6 +51,8 @@ local notes = {
   fan_outs = {},
   ---@type plan.Event[]
   events = {},
+  ---@type table<string, { holds: boolean, seen: any }>  by the path of a check: its first result
+  answers = {},
   ---@type table<string, string>  the reason of an unknown -> the message of the error behind it
   failures = {},
   ---@type table<string, string>  the reason of an unknown -> the error of Lua behind it, with its line

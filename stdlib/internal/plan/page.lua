@@ -21,6 +21,7 @@ local text = native.internal("front/text")
 ---@field is_target boolean?
 ---@field has_gap boolean?  an empty line precedes it, also after another target
 ---@field is_prose boolean?
+---@field remarks integer?  of a section of the manual: the number of rows before its lines
 ---@field [integer] plan.Row
 
 -- Longer keys of --answers are only in --details. Longer lists of changes are summarised at the end.
@@ -115,9 +116,13 @@ local function changes(nodes, is_kept)
     local target = target_at(nodes, at)
     local key, title, taken = node.rows and node or target, target ~= "" and target or nil, ""
     if node.rows then node, title, taken = introduced(node --[[@as plan.Pass]], "") end
-    if at == 1 or key ~= last then table.insert(sections, { title = title, is_target = true }) end
-    last = key
-    for _, row in ipairs(node.rows or { node }) do add_node(sections[#sections], row, "", taken, is_kept) end
+    if node.mark == "@" then
+      sections[#sections + 1], last = native.internal("plan/ticket").heading(node --[[@as plan.Line]]), node
+    else
+      if at == 1 or key ~= last then table.insert(sections, { title = title, is_target = true }) end
+      last = key
+      for _, row in ipairs(node.rows or { node }) do add_node(sections[#sections], row, "", taken, is_kept) end
+    end
   end
   return sections
 end
@@ -312,6 +317,8 @@ local function conclusion(model, rollback, options)
   add(model.has_refused_undo and "The rollback asks about the obstacles with ! before its first change. Remove their"
     .. " causes, or plan again with --obstacles keep or --obstacles restore.", "bad")
   add(model.can_revert and "--obstacles revert takes back only this run's keys and lines, and keeps all other changes.")
+  add(model.is_ticket and rollback and "The commands of an undo depend on the run; `opshost plan --rollback RUN` shows"
+    .. " them.")
   add(model.has_shards and "The shards roll back in parallel, so only the undos of one host have a fixed order.")
   add(model.notes.batches[1] and "Of a step in batches, only the first batch is listed and counted.")
   add(not options.is_kept and text.find(lines, true, "is_partial")
@@ -360,7 +367,9 @@ return function(model, options)
   local function label(line) return line.label end
   local disruptions = text.unique(text.map(lines, function(line) return line.disrupts and line.label end))
   local nodes = native.internal("plan/passes")(lines, model.notes.fan_outs)
-  local sections = text.append({ head(model.plan, options.is_kept) }, changes(nodes, options.is_kept))
+  local listed = changes(nodes, options.is_kept)
+  if model.is_ticket then listed = native.internal("plan/ticket").folded(listed) end
+  local sections = text.append({ head(model.plan, options.is_kept) }, listed)
   text.append(sections, {
     failures.section(model, false, options.is_kept),
     failures.section(model, true, options.is_kept),

@@ -53,7 +53,9 @@ end
 ---@param model plan.Builder
 ---@param event plan.Event
 function remarks.add_event(model, event)
-  if event.check == "guard" then
+  if event.section then
+    if model.is_ticket then native.internal("plan/ticket").add_event(model, event) end
+  elseif event.check == "guard" then
     begin_guard(model, event)
   elseif event.check == "end of guard" then
     end_guard(model, event)

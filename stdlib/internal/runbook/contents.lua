@@ -58,13 +58,15 @@ local function steps_of(reader)
 end
 
 ---@param reader site.StepReader
+---@param procedure string
 ---@return site.ManualSection[]
-local function sections_of(reader)
+local function sections_of(reader, procedure)
   local is_listed = {}
   return list(text.map(reader.manual_sections, function(section)
     local id = section.id .. " " .. section.position
     if is_listed[id] then return nil end
     is_listed[id], section.deviation = true, section.deviation and masked(section.deviation)
+    section.title = section.title or native.internal("library/section_title")(procedure, section.id)
     return section
   end))
 end
@@ -118,8 +120,9 @@ local function read(procedure, name)
     local value = values.index(reader.definition, key)
     return type(value) == "string" and masked(values.pattern(value)) or nil
   end
-  return { procedure = name, summary = field "summary", source = field "source", sections = sections_of(reader),
-    steps = steps_of(reader), settings = settings_of(reader, procedure), edits = edits_of(reader, site, procedure) }
+  return { procedure = name, summary = field "summary", source = field "source",
+    sections = sections_of(reader, procedure), steps = steps_of(reader), settings = settings_of(reader, procedure),
+    edits = edits_of(reader, site, procedure) }
 end
 
 --- It runs site.lua and the settings files, but allows them no change.

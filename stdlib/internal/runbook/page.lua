@@ -6,14 +6,15 @@ local text = native.internal("front/text")
 
 local ABOUT = "Read from the source, without a site. A run makes only some of these steps, in its own order. * is a"
   .. " computed part of a name."
-local ADVICE = "For the hosts and commands, use `opshost plan --markdown` with the procedure's parameters."
+local ADVICE = "For the hosts and commands, add the procedure's parameters and your site, or use"
+  .. " `opshost plan --runbook`."
 
 ---@alias runbook.Line { label: string, note: string?, below: string? }
 
 ---@param section site.ManualSection
 ---@return runbook.Line
 local function section_line(section)
-  return { label = section.id, note = section.position,
+  return { label = text.join(": ", section.id, section.title), note = section.position,
     below = section.deviation and "deviation: " .. section.deviation }
 end
 

@@ -99,6 +99,7 @@ echo "== two hosts never share the name of a variable"
 run scripts runbook hotdb.upgrade.pair
 printed "server.xml of * has the role "
 lacks ".name>"
+printed "2.4.4.1: Stop the backup node"
 
 echo "== secrets"
 site "settings = { ark = { deployment = { network_test = [[tool --password 'Hunter2aa1' IMAGE]] } } }"

@@ -137,6 +137,28 @@ function planned.within_guard(path, name, frame, body)
   end
 end
 
+--- A plan runs its fibers one after the other, so they need no section of their own.
+---@type plan.ManualSection?
+local open_section
+
+--- Calls fn(...), and notes which entries belong to this section of the manual. `options`: SectionOptions.
+function planned.in_section(id, options, fn, ...)
+  if not planned.lists_changes() or native.step_path() or native.is_read_only() then return fn(...) end
+  local frame = frames.current()
+  local section = { id = id, title = options.title, deviation = options.deviation, procedure = frame.procedure,
+    groups = groups_of(frame), outer = open_section }
+  local function ended(ok, ...)
+    open_section = section.outer
+    table.insert(notes().events,
+      { at = native.planned_entries(), section = section, ending = ok and "complete" or "early" })
+    if not ok then raw_error((...), 0) end
+    return ...
+  end
+  open_section = section
+  table.insert(notes().events, { at = native.planned_entries(), section = section })
+  return ended(raw_pcall(fn, ...))
+end
+
 --- Wraps the function of a ctx:each or ctx:rolling, so that the page shows its items together.
 function planned.as_one_pass(fn, is_rolling)
   local fan_out = { is_rolling = is_rolling }
@@ -154,6 +176,7 @@ end
 function planned.ask(path, words, fn)
   local behind, look, ok, reached, seen, value = planned.look(fn)
   if ok then
+    notes().answers[path] = notes().answers[path] or { holds = reached, seen = seen }
     if behind then planned.tell(path, reached and words.yes or words.no, seen, behind, not reached and words.kind) end
     return behind, look, reached, seen, value
   end

@@ -123,7 +123,7 @@ end
 -- `s`: the argument of the step's functions in a resume.
 return function(path, options, name, s)
   planned.describe_step(path, name, frames.current(), options.undo ~= nil)
-  notes.steps[path] = { title = options.title, impact = options.impact,
+  notes.steps[path] = { title = options.title, impact = options.impact, undo_title = options.undo_title,
     is_skippable = options.skip_if_unplanned, has_own_undo = options.undo ~= nil,
     is_harmless = step_options.is_harmless(options), needs_no_undo = options.needs_no_undo,
     is_of_site = options.title and options.run and native.internal("journal/source_text").is_of_site(options.run),

@@ -163,7 +163,7 @@ methods["Context.section"] = function(self, arguments, call)
     table.insert(self.sections, "section " .. id)
     if not self.skim_depth then
       table.insert(self.manual_sections,
-        { id = id, deviation = described "deviation", position = tree.position(call.node) })
+        { id = id, title = described "title", deviation = described "deviation", position = tree.position(call.node) })
     end
   end
   return (self:within({ section = table.concat(ids, " or ") }, body, self, arguments, call))

@@ -24,7 +24,7 @@ local NIL, UNKNOWN = values.NIL, Evaluation.UNKNOWN
 ---@field undo_takes_value boolean?  its own undo needs its value
 ---@field rollback_needs_value boolean?  the undo of another step needs it
 
----@alias site.ManualSection { id: string, deviation: string?, position: string }
+---@alias site.ManualSection { id: string, title: string?, deviation: string?, position: string }
 
 ---@class site.StepReader: source.Evaluation
 ---@field steps site.Step[]
