@@ -5,7 +5,7 @@ local test = t.test
 
 local function draft()
   local plan = { procedure = "p", parameters = {}, entries = {}, questions = {}, steps = {}, is_exact = true }
-  local notes = { steps = {}, entries = {}, changes = {}, events = {}, fan_outs = {}, lua_errors = {} }
+  local notes = { steps = {}, entries = {}, changes = {}, events = {}, fan_outs = {}, lua_errors = {}, batches = {} }
   local forks = {}
   function plan.add(host, text, more)
     local change, number = more or {}, #plan.entries + 1
