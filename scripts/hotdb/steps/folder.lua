@@ -185,7 +185,7 @@ local function set_owner(ctx, program, options)
       program.machine:run({ "sh", "-euc", SET_OWNER, "sh", program.folder, site.owner.user .. ":" .. site.owner.group },
         ON_FOLDER)
     end,
-    undo_title = "restore the database from its backup",
+    undo_title = options and options.put_back and "restore the database from its backup" or nil,
     undo = way_back.undo(program, options, options and options.put_back),
     repeatable = true,
   })
