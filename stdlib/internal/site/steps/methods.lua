@@ -126,7 +126,7 @@ end
 
 methods["Context.require"] = function(self, arguments, call)
   self:skim_function(at(arguments, 3), call)
-  self:add("precondition", at(arguments, 2), call)
+  add_step(self, "precondition", at(arguments, 2), at(arguments, 4), call)
 end
 
 for _, method in ipairs { "confirm", "choose", "input" } do
@@ -273,7 +273,7 @@ end
 methods["ops.doctor.declare"] = function() return { native_value "Assumptions" } end
 
 methods["Assumptions.require"] = function(self, _, call)
-  self:add("precondition", "the site is as the library assumes", call)
+  add_step(self, "precondition", "the site is as the library assumes", NIL, call)
 end
 
 methods["ops.procedure.define"] = function(_, arguments) return { at(arguments, 1) } end
