@@ -90,6 +90,7 @@ exits 0 "nothing is left to do"
 
 kubectl create secret generic admin --from-literal DATABASE=mysql://admin@db/shop >/dev/null
 values "config: shop-2"
+kubectl delete job shop-migrate >/dev/null
 refused "the Job would get the old settings"
 long run "${release[@]}" --secrets admin --allow-old-settings
 exits 0 "a release with a new ConfigMap, and a Secret for the migration"

@@ -56,7 +56,7 @@ operate watch
 exits 3 "the operator stops before the end"
 holds "the path is blocked" wait_until has_codes "200 403"
 operate none --rollback
-exits 0 "the rollback"
+exits 7 "the rollback leaves a task without an undo"
 same "its tasks" "undo: deny, undo: pause" "$ordered"
 holds "the path is open" wait_until has_codes "200 200"
 holds "the balancer is as before" on dk1 "cmp $CONFIG /opt/shop/haproxy.cfg; [ ! -e /etc/agent.paused ]"
