@@ -84,6 +84,9 @@ class Site:
             # What a rebuild keeps beside the data directory would fill the disk.
             for kept in files_of(name).glob("var/lib/mysql?*"):
                 shutil.rmtree(kept) if kept.is_dir() else kept.unlink()
+            # Each seed has its own state directory, so the runs of an earlier one would count as a colleague's.
+            for record in files_of(name).glob("root/.opshost/runs/*"):
+                record.unlink()
         if self.is_aged:
             settings = {"gtid_strict_mode": "ON"} if self.is_strict and IS_MARIADB else {}
             aging.reset(semi_sync=self.lossless, short_timeouts=True,
