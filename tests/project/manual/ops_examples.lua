@@ -11,6 +11,7 @@ local function prepare(site)
     host.services = { shop = "running", cron = "running", backup = "stopped" }
     for _, verb in ipairs { "flush", "start", "drain", "undrain" } do host:allow("run", { "shopctl", verb }, {}) end
     host:allow("run", { "shopctl", "warm" }, { exit_code = 1 })
+    host:allow("run", { "find", "/var/log/shop", "-type", "f", "-mtime", t.like "^%+%d+$", "-delete" }, {})
   end
   site:at("http"):allow("get", t.like "/health$", { status = 200 })
   site:cluster "prod"

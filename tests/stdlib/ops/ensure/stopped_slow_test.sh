@@ -42,8 +42,8 @@ end)'
 upgrade new
 run plan --page p.lua
 exits 10 "the plan"
-same "its order" "stop program migrate start" "$(grep -oE '(stop|start) the service|~ program|> migrate' "$TMPDIR/stdout" |
-  sed -E 's/ the service//; s/^. //' | xargs)"
+same "its order" "stop program migrate start" "$(sed '/^Clients may notice/,$d' "$TMPDIR/stdout" |
+  grep -oE '(stop|start) the service|~ program|> migrate' | sed -E 's/ the service//; s/^. //' | xargs)"
 run run p.lua
 exits 0 "the run"
 run resume last --rollback
