@@ -53,6 +53,7 @@ run resume last --rollback --yes
 exits 0 "needs_no_undo"
 
 # Without a change in the step, the key of the answer stays the same.
+# shellcheck disable=SC2016 # The script's own shell expands it.
 procedure_2 'ctx:step("first", function() sh "first" end)
 ctx:batches("compare", { from = 1, run = function(n)
   machine.read { "sh", "-c", "! test -e fail-$0 && echo $0 >>log", tostring(n) }
