@@ -52,8 +52,10 @@ def plan_matches(history):
     if plan.changes:
         yield f"the plan has made a change: {plan.changes[0]}"
     report = document(plan)
-    assumed = collections.Counter(question.get("answer") for question in report.get("questions", []))
-    if collections.Counter(event.answer for event in process.questions if event.answer != "yes") - assumed:
+    assumed = [question.get("answer") for question in report.get("questions", [])]
+    given = [event.answer for event in process.questions if event.answer != "yes"]
+    # Several questions take `keep`, so the plan may have assumed it only for a later one.
+    if collections.Counter(given) - collections.Counter(assumed) or given[:1] == ["keep"] != assumed[:1]:
         return
     sent = [sent_change(event) for event in process.changes if event.node]
     if plan.code not in (0, 10):
